@@ -1,5 +1,6 @@
 /** A mistake in the inventory must not take the lead from the leader, and every intended move has to work. */
 
+import { renderPreview } from "../../cli/ci/markdown";
 import { declare } from "../../components/program/declare";
 import { sourcesOf } from "./diffClaims";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
@@ -166,6 +167,15 @@ it("refuses neither a first run nor an uninstall, but is not green without a lea
   stack.settings["state"] = "absent";
   await stack.up();
   expect(stack.states()["h2"]).toBe("absent");
+});
+
+it("names the line and the next step in the open part of a pull request's comment", async () => {
+  const stack = await installed(false);
+  MISSPELT_ROLE(stack);
+  const output = await stack.preview().then(String, ({ message }: Error) => message);
+  expect(renderPreview("preview", { stack: "test", code: 255, recap: null, output })).toMatch(
+    /<details open>[^]*\.yaml:\d+:\d+ hosts\.h2\.role[^]*\nNext:[^]*npx fleet preview --stack test/,
+  );
 });
 
 it("is known to fleet diff", async () => {
