@@ -41,6 +41,7 @@ async function share(config: FleetConfig, features: readonly FeatureRun[]): Prom
         return text === undefined ? [] : [[name, text]];
       }),
     ),
+    encrypted: names.filter((name) => config.origin.isEncrypted(name)),
     secrets: Object.fromEntries((await Promise.all(secrets)).flat()) as Shared["secrets"],
     accessToken: accessTokenOf(features),
   };

@@ -42,6 +42,8 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
   leader = "h1";
   /** The settings, whose `p2p:` may be left out. The secret ones are encrypted. */
   settings: Record<string, unknown> = {};
+  /** These other settings are encrypted too. */
+  encrypted: readonly string[] = [];
   /** The outputs of the last `up`. */
   outputs: Partial<CommonOutputs> & Record<string, unknown> = {};
   /** The resources of the last run, also if it has failed. */
@@ -129,7 +131,7 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
   }
 
   private config() {
-    const secrets = SECRETS.map((name) => `p2p:${name}`);
+    const secrets = [...SECRETS, ...this.encrypted].map((name) => `p2p:${name}`);
     pulumi.runtime.setAllConfig(Object.fromEntries(this.settingTexts()), secrets);
     const scope = { prefix: "", nonce: String(++this.runs), lastOutputs: this.outputs };
     return { ...readConfig({ ...stackSource(), inventoryText: this.inventoryText() }), scope };

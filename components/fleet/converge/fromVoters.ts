@@ -43,6 +43,7 @@ async function takeFrom(stack: string, config: ConfigSource): Promise<FromVoters
   return {
     stack,
     settings: { names, get: (key) => shared.settings[key] },
+    encrypted: shared.encrypted,
     secrets: Object.fromEntries(
       Object.entries(shared.secrets).map(([key, text]) => [key, pulumi.secret(text)]),
     ),

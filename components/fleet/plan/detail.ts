@@ -14,6 +14,8 @@ export interface Named {
   readonly hasCommit: boolean;
   /** This is undefined if the former inventory and settings are not known. */
   readonly edits: readonly InputEdit[] | undefined;
+  /** These settings may have edits that are not known. @default none */
+  readonly encrypted?: readonly string[];
 }
 
 /** `new file` and `service` stand for something that comes or goes, and `file` and `service files` for new contents. */
@@ -56,13 +58,14 @@ const RULES: readonly (readonly [HostThing, RegExp, readonly string[]])[] = [
 
 /** These settings change no firewall. Any other may be the cause of new rules, which may then admit strangers. */
 const NOT_FOR_FIREWALL =
-  /^p2p:((env|source|limits|rollout|policy|maxParallel|requirements|watchdog)\b|services\.[^.]+\.(?!ports|hosts))/;
+  /^p2p:((env|source|limits|rollout|policy|maxParallel|requirements|packageIndex|aptMirror|mirror|watchdog)\b|services\.[^.]+\.(?!ports|hosts))/;
 
 export function explainerFor(host: string, named: Named): Explains {
-  const { edits } = named;
+  const { edits, encrypted = [] } = named;
   const causes = causesFor(host, named);
-  const mayOpenPorts = edits?.some(
-    ({ section, name = "" }) => section === "settings" && !NOT_FOR_FIREWALL.test(name),
+  const edited = edits?.flatMap(({ section, name = "" }) => (section === "settings" ? name : []));
+  const mayOpenPorts = [...(edited ?? []), ...encrypted].some(
+    (name) => !NOT_FOR_FIREWALL.test(name),
   );
   return (subject, name = "") => {
     // Without the edits, only the variables are safe to fold: a file or a firewall may hold an edit that nothing names.
@@ -71,7 +74,10 @@ export function explainerFor(host: string, named: Named): Explains {
     if (subject === "variable" && isEditedVariable(name, named)) return false;
     return RULES.some(
       ([kind, pattern, possible]) =>
-        kind === subject && pattern.test(name) && possible.some((cause) => causes.has(cause)),
+        kind === subject &&
+        pattern.test(name) &&
+        possible.some((cause) => causes.has(cause)) &&
+        !possible.some((cause) => encrypted.includes(cause)),
     );
   };
 }

@@ -23,19 +23,33 @@ export interface InputEdit extends PlanEntry {
   readonly variable?: string | undefined;
 }
 
+/** Stands for the value of an encrypted setting. */
+const ENCRYPTED = "(encrypted)";
+
+/** Returns the settings whose edits cannot be seen, such as `p2p:firewall`, because they are or were encrypted. */
+export const encryptedSettings = (...inputs: readonly LastInputs[]): string[] =>
+  inputs.flatMap(({ settings }) =>
+    Object.keys(settings).flatMap((name) => (settings[name] === ENCRYPTED ? `p2p:${name}` : [])),
+  );
+
 /** Returns a run's inputs in the form in which the stack stores them. */
 export function inputsOf(
   { root, findings }: Inventory,
   { origin, fromVoters }: Pick<FleetConfig, "origin" | "fromVoters">,
 ): LastInputs {
-  const isPlain = (name: string): boolean =>
-    !(SECRETS as readonly string[]).includes(name) && !origin.isEncrypted(name);
+  // A voters' stack of 0.12.0 does not say which of its settings are encrypted, so any of them may be.
+  const ofVoters = fromVoters?.encrypted ?? fromVoters?.settings.names ?? [];
+  const isEncrypted = (name: string) => origin.isEncrypted(name) || ofVoters.includes(name);
   const settings = [fromVoters?.settings, origin].flatMap((source) =>
-    (source?.names ?? []).filter(isPlain).map((name) => [name, settingValue(source?.get(name))]),
+    (source?.names ?? [])
+      .filter((name) => !(SECRETS as readonly string[]).includes(name))
+      .map((name) => [name, isEncrypted(name) ? ENCRYPTED : settingValue(source?.get(name))]),
   );
   // The plan has the commit from the hosts, and the inventory's name says nothing about the fleet.
   const given = Object.fromEntries(settings) as PlainMapping;
-  const source = isMapping(given["source"]) ? { ...given["source"], commit: undefined } : undefined;
+  const source = isMapping(given["source"])
+    ? { ...given["source"], commit: undefined }
+    : given["source"];
   return {
     inventory: masked(root, "", shortDigest) as PlainMapping,
     // A setting's password is nowhere else in the state, and its digest would let a reader test guesses.
@@ -110,10 +124,13 @@ export function editsBetween(before: LastInputs, after: LastInputs): InputEdit[]
     if (!Object.hasOwn(now, host)) return [{ ...place, text: "its entry is removed" }];
     return editsIn(Object(old[host]) as PlainMapping, Object(now[host]) as PlainMapping, place);
   };
+  const encrypted = encryptedSettings(before, after);
   return [
     ...editsIn(oldRest, newRest, { section: "inventory", hosts: [] }),
     ...Object.keys({ ...old, ...now }).flatMap(ofHost),
-    ...editsIn(before.settings, after.settings, { section: "settings", hosts: [] }, "p2p:"),
+    ...editsIn(before.settings, after.settings, { section: "settings", hosts: [] }, "p2p:").filter(
+      ({ key = "" }) => !encrypted.includes(key),
+    ),
   ];
 }
 

@@ -8,7 +8,7 @@ import { changeOf } from "../run/outcomes";
 import { restarts, type Task } from "../run/task";
 import { readState } from "../state/read";
 import { detailIf, type Explains, EXPLAINS_NOTHING, explainerFor, type Named } from "./detail";
-import { type InputEdit, editsBetween, inputsOf } from "./edits";
+import { type InputEdit, editsBetween, encryptedSettings, inputsOf } from "./edits";
 import { sectionOf } from "./hostChanges";
 import { type HostReading } from "./hostValues";
 import { roleChanges, roleOf, type Roles } from "./roles";
@@ -42,12 +42,14 @@ export function nameChanges(
   const roles = roleChanges(present, wanted);
   const joining = tasks.filter((task) => sectionOf(task) === "installs").map(({ name }) => name);
   const { inputs: last } = readState(config.scope.lastOutputs, "inputs");
+  const now = inputsOf(inventory, config);
   const named: Named = {
     hosts: [...joining, ...leaving],
     voters: roles.movedVoters,
     leaders: roles.movedLeaders,
     hasCommit: tasks.some((task) => restarts(task) && changeOf(task, true).commit !== null),
-    edits: last && editsBetween(last, inputsOf(inventory, config)),
+    edits: last && editsBetween(last, now),
+    encrypted: encryptedSettings(last ?? now, now),
   };
   const successor = tasks.find(({ name }) => name === plan.coordinator);
   const members = [
@@ -65,12 +67,7 @@ export function nameChanges(
     if (!wasReached || !facts?.release.intact) return EXPLAINS_NOTHING;
     const explains = explainerFor(name, named);
     const hadVoters = isSameList(votersOn(facts) ?? [], present.voters);
-    return (subject, what) => {
-      if (subject === "variable" && !hadVoters) return false;
-      // An edit of an encrypted setting is not known.
-      if (subject === "firewall" && config.origin.isEncrypted("firewall")) return false;
-      return explains(subject, what);
-    };
+    return (subject, what) => (subject !== "variable" || hadVoters) && explains(subject, what);
   };
   const isOfMembers = [named.hosts, named.voters, named.leaders].some(({ length }) => length > 0);
   const readingOf = (task: Task): HostReading => ({

@@ -6,7 +6,7 @@ import { byName, type Stored, texts } from "./fields";
 export const lastInputs = z.object({
   /** A value that may be a secret is replaced by its digest. */
   inventory: byName(z.unknown()),
-  /** Secrets and the commit are left out. */
+  /** Secrets, the values of encrypted settings and the commit are left out. */
   settings: byName(z.unknown()),
   /** Has the code and the key of each warning about the inventory. */
   warnings: texts,

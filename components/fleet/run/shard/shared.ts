@@ -10,6 +10,8 @@ import { type FleetState } from "../previousRun";
 export interface Shared {
   /** Has each setting's text, as Pulumi gives it to the program. */
   readonly settings: Readonly<Record<string, string>>;
+  /** Names the encrypted ones among them. Versions before 0.13.0 have not written it. */
+  readonly encrypted?: readonly string[];
   readonly secrets: Readonly<Partial<Record<SecretName, string>>>;
   /** The service token that opens every tunnel's name, or null if there is none. */
   readonly accessToken: string | null;
@@ -19,6 +21,7 @@ export interface FromVoters {
   /** Name of the stack. */
   readonly stack: string;
   readonly settings: SettingsSource;
+  readonly encrypted?: Shared["encrypted"] | undefined;
   readonly secrets: Readonly<Partial<Record<SecretName, Output<string>>>>;
   readonly accessToken: string | null;
   readonly numbers: FleetState;
