@@ -29,6 +29,9 @@ export interface Rules {
  */
 export function maySwitchAlone(task: Task, { isOn, voters }: Rules): boolean {
   const { name, facts, activate, installer, together, handover, voterStep } = task;
+  // Some restarts are safe only at their place in a run. With `together`, all daemons change their token or paths at
+  // once, so one that switched alone would lose the others. `handover` and `voterStep` order the restarts of a move of
+  // the leader and of a change of voters.
   if (!isOn || voters.includes(name) || installer || together || handover || voterStep)
     return false;
   const canRollBack = !!facts?.release.good && !facts.oldDaemon;

@@ -3,6 +3,8 @@
  * Afterwards, `finish` leaves a pending switch on each one that is still busy, or ends its drain.
  * Example: w1 trains during the deploy of B. If the canary proves B, w1 stays drained, and switches after its job. If
  * the canary rejects B, w1 takes jobs again on A.
+ * The request `hold` begins a drain, and `release` ends it; that has nothing to do with a release of code. `cancel`
+ * also removes the pending switch.
  * Rules: components/features/busy/README.md
  */
 
@@ -129,10 +131,10 @@ class BusyRun implements FeatureRun {
 
   /** Records the deploy on a voter whose withdrawn code is wanted again. It needs no restart, so nothing else would. */
   private async endWithdrawal(task: Task, end: RunEnd): Promise<void> {
-    const { deploy, earlier } = end.runDeploy ?? {};
+    const { deploy, earlier: history } = end.runDeploy ?? {};
     const isAskedAgain =
       task.activate.decision.kind === "in-order" && !end.codeVerdicts?.rejection();
-    if (deploy && isAskedAgain && task.isVoter && earlier?.runsWithdrawnCode(task.name))
+    if (deploy && isAskedAgain && task.isVoter && history?.runsWithdrawnCode(task.name))
       await this.send(task, { action: "record", deploy });
   }
 
@@ -156,12 +158,15 @@ class BusyRun implements FeatureRun {
     )
       return "earlier switch";
     const commit = this.start.config.source?.commit ?? null;
-    const own = runDeploy?.deployOn(task.name)?.to ?? { id: "", commit };
-    // If no host has got this run's release, or it has proved bad, the fleet still wants the release before. A failed
-    // deploy of C must not cancel a worker's switch to B.
-    const unchanged = isOnAnyHost ? undefined : runDeploy?.earlier.on(task.name).last?.to;
-    const earlier = rolloutGuard?.lateFailure ? runDeploy?.deploy?.from : unchanged;
-    const wanted = isTrusted && (isOnAnyHost || worker.isReady) ? own : earlier;
+    const thisRelease = runDeploy?.deployOn(task.name)?.to ?? { id: "", commit };
+    // If no host has got this run's release, or it has proved bad after the canary, the fleet still wants the release
+    // before: a failed deploy of C must not cancel a worker's switch to B. If hosts have C, and it is merely not
+    // trusted, there is no target, because B is outdated.
+    const stillWanted = isOnAnyHost ? undefined : runDeploy?.earlier.on(task.name).last?.to;
+    const releaseBefore = rolloutGuard?.lateFailure ? runDeploy?.deploy?.from : stillWanted;
+    // If all hosts that need a trusted release are busy, none has got it. A worker that has prepared it still gets its
+    // switch, or it would never take that release by itself.
+    const wanted = isTrusted && (isOnAnyHost || worker.isReady) ? thisRelease : releaseBefore;
     // A pass of `fleet repair` begins no drain.
     const runsWithdrawnCode = worker.runsWithdrawnCode && !rules.isPass;
     return awaitedBy({ ...worker, runsWithdrawnCode }, wanted);
@@ -184,6 +189,7 @@ class BusyRun implements FeatureRun {
           end.runDeploy &&
           awaitRun(name, end.runDeploy.earlier, this.start.shardPlan);
     const keepsEarlierSwitch = awaited === "earlier switch";
+    // This run's drain ends, and the switch stays. From then on, that switch decides whether the host is drained.
     if (keepsEarlierSwitch && before === "hold") await this.send(task, { action: "release" });
     if (keepsEarlierSwitch || (request && (await this.send(task, request))))
       return void this.awaited.set(name, awaited);
@@ -231,6 +237,7 @@ class BusyRun implements FeatureRun {
     }
     const stdin = JSON.stringify({ node: name, ...request });
     const result = await connector.runPhase(connection, "pending", stdin);
+    // A worker may switch between the probe and this request. Cancelling then succeeds, but has come too late.
     const release =
       result.kind === "verdict" && request.action === "cancel" && result.verdict.release;
     const hasSwitched = release && ![facts?.release.good, facts?.release.current].includes(release);
@@ -242,8 +249,8 @@ class BusyRun implements FeatureRun {
     const awaiting = (what: Awaited): Task[] =>
       this.tasks.filter(({ name }) => this.awaited.get(name) === what && !this.failures.has(name));
     const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
-    const earlier = awaiting("earlier switch");
-    const earlierSwitches = earlier.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
+    const keepingSwitch = awaiting("earlier switch");
+    const earlierSwitches = keepingSwitch.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
     const pending = namesOf(awaiting("wanted release"));
     const deferred = [...end.results].flatMap(([name, one]) => (waitsForJob(one) ? name : []));
     const isSettled = (name: string): boolean =>
@@ -262,7 +269,7 @@ class BusyRun implements FeatureRun {
       ),
       needRun: namesOf([
         ...awaiting("run"),
-        ...earlier.filter((task) => !earlierSwitches.includes(task)),
+        ...keepingSwitch.filter((task) => !earlierSwitches.includes(task)),
       ]),
       cancelled: namesOf(
         awaiting("nothing").filter(({ facts }) => isStillPending(facts?.pendingSwitch)),

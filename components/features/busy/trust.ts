@@ -53,6 +53,7 @@ function hasFailed(
   if (spec.state === "absent" || !facts?.release.good) return false;
   const answer = result?.activate;
   const hasStartedAgain = answer?.kind === "verdict" && answer.verdict.rollback?.ok;
+  // A daemon that was down may fail on any release. If it has started on the old one again, the new one is at fault.
   if (!mayBeWorking(name, facts) && !hasStartedAgain) return false;
   const isNew = facts.release.good !== spec.digest || bringsNewCode(spec, facts);
   const failsNow =

@@ -44,6 +44,9 @@ class Request(TypedDict, total=False):
     deploy: Deploy
     verdicts: list[Verdict]
     spec: dict[str, Any]
+    # This is absent for a switch to a prepared release, and `arm` then stores None. A digest asks
+    # for a rollback to that release. "" means that there is nothing to switch to, so the host only
+    # stays drained until a run comes.
     returnsTo: str
     commit: str | None
     withdrawn: Withdrawn
@@ -121,6 +124,7 @@ def arm(request: Request) -> None:
         raise Failed("its forwarder does not answer, or is outdated")
     is_rollback = "returnsTo" in request
     if release.current() != request["release"]:
+        # An earlier switch has brought the host to this very release since the probe.
         if release.current() == (request.get("returnsTo") or request["spec"].get("digest")):
             return cancel()
         raise Failed("its release has changed during the run")
@@ -249,21 +253,29 @@ def settle(run: Run, is_unattended: bool) -> None:
     """
     pending = record.load()
     if pending and pending["state"] in record.ENDED and not is_unattended:
+        # A switch that has ended is kept only for status, and must not drain the host again.
         pending = None
     stays_drained = pending and pending["withdrawn"] and pending["release"] == release.current()
     if pending and is_unattended and run.outcome == "deferred":
+        # A job has begun since the last check. Nothing was tried, so the switch waits again.
         record.enter(pending, "job")
     elif pending and run.error and stays_drained:
-        # A canary that has gone back to withdrawn code must not claim before its run has ended.
+        # The attempt has failed, and the host is still on withdrawn code, so it stays drained. That
+        # includes a canary that has gone back, which must not claim before its run has ended.
         record.enter(pending, "run-awaited" if pending["returnsTo"] == "" else "failed", run.error)
         drain.renew_lease(pending["expiresAt"])
     elif pending and run.error and is_unattended:
-        # If only a service has failed, the host has kept the new release.
+        # The switch has failed, and is not repeated: the host takes jobs again, and status shows
+        # the error. If only a service has failed, the host has kept the new release.
         pending["release"] = release.current()
         record.enter(pending, "failed", run.error)
     elif is_unattended or (run.outcome == "deferred" and run.phase == "rollback"):
-        # A command that holds the host decides at its end what comes next.
+        # The switch is done, or a job has deferred an operator's rollback, which the old switch
+        # must not outlive. The drain of `hold` stays, because the command that has sent it decides
+        # at its end what comes next.
         record.remove()
         drain.end_lease()
     elif run.outcome != "deferred":
+        # An operator's command has tried a release, so the switch and its drains are obsolete. A
+        # deferred `activate` has changed nothing, and leaves them to the end of its run.
         cancel()
