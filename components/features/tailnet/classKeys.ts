@@ -1,7 +1,9 @@
 /**
- * Decides when the reusable auth keys for start scripts are renewed. A key class is a named entry of the settings, and
- * each renewal adds a generation of its key. The old key stays valid until it expires, so that there is time to update
- * the start scripts.
+ * Start scripts have reusable auth keys, which expire. This decides when they are renewed. A key class is a named entry
+ * of the settings, and each renewal adds a generation of its key. The old key stays valid until it expires, so that
+ * there is time to update the start scripts.
+ * Example: a key of 90 days has 29 left. The run makes a new one, and keeps both.
+ * Rules: components/features/tailnet/README.md#keys-for-start-scripts
  */
 
 import { type KnownKey } from "../../fleet/state/tailnet";

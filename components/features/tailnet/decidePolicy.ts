@@ -1,4 +1,10 @@
-/** Decides what to do with the tailnet's policy: nothing, write it, or report that a person has to decide. Pure. */
+/**
+ * The team edits the tailnet's policy too, and a run must not overwrite that unasked. This decides what to do with the
+ * policy: nothing, write it, or report that a person has to decide. Pure.
+ * Example: somebody adds a rule in the admin console, and the file of `policy.base` is edited too. Nothing is written,
+ * because either text would lose the other's edit.
+ * Rules: components/features/tailnet/README.md#the-policy
+ */
 
 import { createHash } from "node:crypto";
 import { readRules } from "./access/rules";
@@ -74,6 +80,8 @@ export function decidePolicy(question: PolicyQuestion): PolicyDecision {
     foreign: digest(base ? teamPolicyText(base.text, fleets, base.path) : teamText),
     base: base && formatDigest(base.text),
   };
+  // The texts may differ in formatting alone. Nothing is written then, if the live policy has the fleet's entries and
+  // the team's, and the base file is as the last run has seen it.
   const isUpToDate =
     text === live ||
     (mergePolicy(live, fleetPolicy, LIVE) === live &&
@@ -172,6 +180,8 @@ function chooseMergeTarget(question: PolicyQuestion, fleets: readonly OwnedPolic
     const newTags = testedTags(fleetPolicy).filter((tag) => !testedTags(present).includes(tag));
     return { ...fromLive, text: withoutFleetTags(live, LIVE, newTags) };
   }
+  // The base file may replace the live policy only if that loses no edit from the admin console: the team's entries
+  // there have to be those of the last run, or those of the file.
   const isUnedited = (owners: readonly OwnedPolicy[]): boolean =>
     [last?.foreign, digest(teamPolicyText(base.text, owners, base.path))].includes(
       digest(teamPolicyText(live, owners, LIVE)),

@@ -1,4 +1,10 @@
-/** Recognizes the policy of a new tailnet, and replaces its rule that allows everything. Pure. */
+/**
+ * A new tailnet's policy allows everything, so a rented machine could reach the team's laptops. This recognizes that
+ * policy, and replaces its rule. Pure.
+ * Example: on the first run, the rule from `*` to `*` becomes one for people and the team's own tags, and one that lets
+ * people reach SSH on tagged devices.
+ * Rules: components/features/tailnet/README.md#the-policy
+ */
 
 import { fieldsOf, readRules, splitPorts } from "./access/rules";
 import { stringsIn } from "./access/selectors";

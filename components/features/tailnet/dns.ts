@@ -1,4 +1,10 @@
-/** Compares the tailnet's DNS settings with the wanted ones, and decides when to write them. Pure. */
+/**
+ * Tailscale's provider replaces the whole DNS configuration, of which our settings cover only a part. This compares the
+ * tailnet's DNS settings with the wanted ones, and decides when and what to write. Pure.
+ * Example: somebody changes a nameserver and adds split DNS in the admin console. The run restores the nameserver, and
+ * keeps the split DNS.
+ * Rules: components/features/tailnet/README.md#dns
+ */
 
 import { canonicalIPv6 } from "../../../hosts/fields";
 import { type DnsSettings, type DnsState } from "../../fleet/state/tailnet";

@@ -1,4 +1,9 @@
-/** Decides how a host dials into the tailnet: by a TUN device, through a proxy, or not at all. Pure. */
+/**
+ * Many containers have no TUN device, whatever the inventory says. This decides how a host dials into the tailnet: by a
+ * TUN device, through a proxy, or not at all. Pure.
+ * Example: the probe cannot open a TUN device on vast-1, so its tailscaled runs in userspace networking, with a proxy.
+ * Rules: components/features/tailnet/README.md#joining
+ */
 
 import { PROXY, proxyVariables } from "../../../hosts/plan/environment";
 import { type DeployHostPlan, type Networking } from "../../../hosts/plan/types";

@@ -1,4 +1,10 @@
-/** Decides from the forwarders' reports whether one node would reach another without the tailnet. Pure. */
+/**
+ * A tailnet connection between two nodes may be cut only if they have another path. This decides from the forwarders'
+ * reports whether they do. Pure.
+ * Example: gpu-1 also reaches hub-1 through the relay hub-2, but reaches hub-2 only over the tailnet. That is no other
+ * path.
+ * Rules: components/features/tailnet/README.md#who-reaches-whom
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";

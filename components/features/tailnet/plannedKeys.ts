@@ -1,4 +1,10 @@
-/** Checks whether the policy and the credentials allow auth keys to be created, and labels the keys and the policy. */
+/**
+ * Tailscale creates an auth key only for tags that the policy defines, and a key that fails would fail the run. This
+ * checks beforehand whether the policy and the credentials allow the keys, and labels the keys and the policy.
+ * Example: the first host at Vast needs a new tag, but the policy is held. `whyNoKey` returns the reason for that hold,
+ * so only this host's join waits.
+ * Rules: components/features/tailnet/README.md
+ */
 
 import { type TailnetState } from "../../fleet/state/tailnet";
 import { type PolicyDecision } from "./decidePolicy";
@@ -57,15 +63,15 @@ function tagOwners(policy: string): Readonly<Record<string, unknown>> {
 export function clientWarnings(tags: readonly string[], policy: string | null): string[] {
   if (policy === null) return [];
   const owners = tagOwners(policy);
-  const unowned = [...new Set(tags)].sort().filter((tag) => {
+  const withoutOwningTag = [...new Set(tags)].sort().filter((tag) => {
     const ownersOfTag = owners[tag];
     return (
       !Array.isArray(ownersOfTag) || !ownersOfTag.some((one) => String(one).startsWith("tag:"))
     );
   });
-  if (unowned.length === 0) return [];
+  if (withoutOwningTag.length === 0) return [];
   return [
-    `tailnet: no tag owns ${unowned.join(", ")}, and an OAuth client can assign only its own tag and the tags which that tag owns: add the client's tag to p2p:tailnet.policy.owners`,
+    `tailnet: no tag owns ${withoutOwningTag.join(", ")}, and an OAuth client can assign only its own tag and the tags which that tag owns: add the client's tag to p2p:tailnet.policy.owners`,
   ];
 }
 
@@ -76,10 +82,10 @@ export function clientWarnings(tags: readonly string[], policy: string | null): 
 export function ownerWarnings(tags: readonly string[], policy: string | null): string[] {
   if (policy === null) return [];
   const owners = tagOwners(policy);
-  const unowned = [...new Set(tags)].sort().filter((tag) => owners[tag] === undefined);
-  if (unowned.length === 0) return [];
+  const missingTags = [...new Set(tags)].sort().filter((tag) => owners[tag] === undefined);
+  if (missingTags.length === 0) return [];
   return [
-    `tailnet: its policy names no owner for ${unowned.join(", ")}: hosts with that tag stay joined, and cannot join again once they are logged out; add it to the policy's tagOwners`,
+    `tailnet: its policy names no owner for ${missingTags.join(", ")}: hosts with that tag stay joined, and cannot join again once they are logged out; add it to the policy's tagOwners`,
   ];
 }
 

@@ -1,4 +1,9 @@
-/** Finds the hosts that SSH reaches over the tailnet. Pure. */
+/**
+ * Finds the hosts that SSH reaches over the tailnet. The stack remembers them, because no run could reach such a host
+ * again after deleting its device. Pure.
+ * Example: gpu-1's `ssh_host` is a MagicDNS name, and its entry is deleted by mistake. Its device stays.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import { isGone } from "../../../hosts/plan/action";
 import { deviceName } from "../../../hosts/plan/deviceName";

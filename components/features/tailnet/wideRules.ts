@@ -1,6 +1,8 @@
 /**
- * Narrows a wide rule, which is one with a selector such as `*`, so that it excludes the fleet's tags and keeps all
- * other access. Pure.
+ * A wide rule, which is one with a selector such as `*`, also applies to the fleet's rented machines. This narrows it,
+ * so that it excludes the fleet's tags and keeps all other access. Pure.
+ * Example: as a source, `*` becomes a list of the tailnet's members, the team's own tags, shared users and subnets.
+ * Rules: components/features/tailnet/README.md#the-policy
  */
 
 import { isCertain } from "./access/access";

@@ -1,5 +1,9 @@
 /**
- * Distributes the tunnels' DNS names over Cloudflare Access applications, and decides which service tokens stay valid.
+ * Distributes the tunnels' DNS names over Cloudflare Access applications, and decides which service tokens stay valid,
+ * so that a rotation locks no host out.
+ * Example: token 2 replaces token 1 while gpu-1 is unreachable. Both stay valid until a run finds token 2 on every
+ * host.
+ * Rules: components/features/tunnels/README.md
  */
 
 import { type Groups } from "../../fleet/state/tunnels";

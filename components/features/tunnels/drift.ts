@@ -1,4 +1,9 @@
-/** Finds what was deleted or changed at Cloudflare since the last finished run. Pure. */
+/**
+ * People can edit our objects in Cloudflare's dashboard. This finds what was deleted or changed since the last finished
+ * run, and which names that has left open. Pure.
+ * Example: somebody deletes an Access application. The run reports that, and that its names are open to everybody.
+ * Rules: components/features/tunnels/README.md#changes-at-cloudflare
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import { type Groups, type RememberedTunnel } from "../../fleet/state/tunnels";
@@ -133,6 +138,7 @@ function allowsOthers(policy: FoundPolicy, tokens: readonly (string | undefined)
   return (
     policy.decision !== "non_identity" ||
     allowedTokens.length < (policy.include ?? []).length ||
+    // If the state lacks the ID of one of our tokens, an unknown token may be that one, and is no sign of a stranger.
     (!tokens.includes(undefined) && allowedTokens.some((token) => !tokens.includes(token)))
   );
 }

@@ -1,4 +1,10 @@
-/** Keeps the entry, which is the tunnel that the voters share, reachable by restarting its connectors one at a time. */
+/**
+ * Keeps the entry, which is the tunnel that the voters share, reachable by restarting its connectors one at a time.
+ * Hosts are otherwise prepared in parallel.
+ * Example: cloudflared is upgraded on three voters. Each restarts its connector only once the one before is ready
+ * again.
+ * Rules: components/features/tunnels/README.md#connectors
+ */
 
 import pLimit from "p-limit";
 import { type Task } from "../../fleet/run/task";

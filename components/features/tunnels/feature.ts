@@ -68,6 +68,7 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
     async finish(end) {
       const revocationOf = await revocationsIn(start, before, end);
       const isRevoked = (node: string): boolean => revocationOf(node) === "now";
+      // A pass of `fleet repair` removes no host, so it keeps every tunnel that is not revoked.
       const isKept = (node: string): boolean => isUnattended() || end.mayStillRun(node);
       await tunnels.close((node) => isKept(node) && !isRevoked(node), isRevoked);
     },

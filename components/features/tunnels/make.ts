@@ -1,6 +1,9 @@
 /**
  * Creates tunnels and DNS records, or adopts and updates existing ones, so that the engine only has to import them. If
  * a response was lost, the name may already be taken by our own object, so its owner is checked.
+ * Example: Cloudflare creates gpu-7's tunnel, but its answer is lost. The tunnel with that name has our secret, so the
+ * run uses it.
+ * Rules: components/features/tunnels/README.md#limits
  */
 
 import { type CloudflareApi, type FoundRecord } from "./api";

@@ -1,5 +1,9 @@
 /**
- * Matches the Cloudflare resources in Pulumi's state to the account's objects, and chooses each resource's name. Pure.
+ * Cloudflare's provider fails to delete an object that is gone already. So this matches the Cloudflare resources in
+ * Pulumi's state to the account's objects, and chooses each resource's name. Pure.
+ * Example: somebody deletes g1's DNS record. The new one is registered as `g1-record-2`, and the old entry is
+ * forgotten.
+ * Rules: components/features/tunnels/README.md#changes-at-cloudflare
  */
 
 import { pathInFleet } from "../../fleet/common/placement";

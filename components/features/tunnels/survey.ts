@@ -1,4 +1,10 @@
-/** Reads existing objects at Cloudflare, before anything is registered. */
+/**
+ * Reads existing objects at Cloudflare, before anything is registered. It also has the checks of what was read about
+ * Access: which names are guarded, which another owner's application covers, and whether a host's token is accepted.
+ * Example: somebody adds a policy that admits people to one of our applications. `guardedNames` then lacks its names,
+ * because more than a service token gets in.
+ * Rules: components/features/tunnels/README.md
+ */
 
 import pLimit from "p-limit";
 import { type Adoption } from "../../fleet/settings/features/tunnels";

@@ -1,6 +1,9 @@
 /**
- * Finds the needed connections that a tailnet change would cut, and holds back the device changes that cause this.
- * Pure.
+ * New tags or a new name can take a device's connections away. This finds the needed connections that a change would
+ * cut, and holds back the device changes that cause this. Pure.
+ * Example: the run logs in to gpu-1 by its MagicDNS name, and would rename that device. Its change is held, and the
+ * other devices change.
+ * Rules: components/features/tailnet/README.md#who-reaches-whom
  */
 
 import { SSH_PORT } from "../policy";
@@ -74,6 +77,7 @@ export function holdCuttingDevices(
     const cuts = findCuts(change, connections);
     const heldCountBefore = held.size;
     for (const name of changed.keys()) {
+      // A lost name is only the destination's doing, so it does not hold the device that dials it.
       const deviceCuts = cuts.filter(
         ({ from, to, cause }) => to.name === name || (from.name === name && cause !== "name"),
       );

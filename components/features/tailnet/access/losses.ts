@@ -1,4 +1,10 @@
-/** Compares who reaches whom before and after a change of the policy, or of devices' tags. Pure. */
+/**
+ * A change of the policy or of devices' tags can end access that people rely on. This compares who reaches whom before
+ * and after it, for the plan and the checks of ownership. Pure.
+ * Example: the team's h2 gets the fleet's tags, and so loses its owner's access. One of the losses is h2's access to
+ * all ports of the owner's laptop.
+ * Rules: components/features/tailnet/README.md#who-reaches-whom
+ */
 
 import { groupBy } from "../../../shared/groupBy";
 import { type Access, lossBetween } from "./access";

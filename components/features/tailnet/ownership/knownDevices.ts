@@ -207,16 +207,26 @@ function reportedOwner(
   return isSelfJoined && hasOnlyOurTags && !wasTeams ? "ours" : "team";
 }
 
-/** Returns whether there is a sign that somebody else has given a device the name of this host. */
+/**
+ * Returns whether there is a sign that somebody else has given a device the name of this host. That matters only if
+ * neither a report nor a record names the device's owner. Its name and tag would then make it ours, and it would be
+ * deleted when the host leaves.
+ */
 function mayBeNamesake(
   host: string,
   { device, recorded }: DeviceReports,
   { plan, hostReports, previous }: TailnetEvidence,
 ): boolean {
   const planned = plan.hosts.get(host);
+  // Runs never join a Mac or a self-managed node, so a person has made any device with its name.
   if (planned?.action === "deploy" && hasFolder(planned)) return true;
+  // The same holds for a machine with its own tailscaled. In a rented container, our start script may have installed
+  // that.
   if (isForeign(previous.machines[host]) && !findProvider(planned?.provider ?? "")?.container)
     return true;
+  // What an earlier installation has left behind is offline. A device that is online runs on some machine, which is
+  // another one if the host has answered without claiming it. If its owner was recorded as unknown, it stays so, even
+  // when the host no longer answers.
   return (
     device.connectedToControl === true &&
     (hostReports.get(host) !== undefined || recorded !== undefined)
@@ -254,18 +264,26 @@ function ownerToRecord(
   return { owner, tags: tags.filter((tag) => ourTags.includes(tag)) };
 }
 
+/**
+ * Returns the two facts that let a later run delete a device, when its host can no longer be asked.
+ * `isRental` marks the team's device in a rented container to which the stack has deployed. It is deleted when the host
+ * leaves, or its key would stay on somebody else's machine.
+ * `isLoggedOut` marks a device that its host has given up, so that a deletion which has failed is repeated.
+ */
 function flagsToRecord(
   host: string,
   { device, reported, recorded }: DeviceReports,
   evidence: TailnetEvidence,
   { deployed = [], loggedOut = [], uninstalled = [], moved = [] }: KnownDeviceOptions,
 ): Pick<DeviceRecord, "isRental" | "isLoggedOut"> {
+  // What was recorded for another host must not let this one delete the device.
   const last = recorded?.host === host ? recorded : undefined;
   const isDeployed =
     Boolean(evidence.hostReports.get(host)?.release.good) || deployed.includes(host);
   const isRental =
     last?.isRental || (reported === "team" && isDeployed && isRentedDevice(host, device, evidence));
   const isAbandoned = uninstalled.includes(host) && (reported ?? last?.owner) === "ours";
+  // A host that reports the device uses it again, unless it has logged out since the probe.
   const isLoggedOut = isAbandoned || (reported ? loggedOut.includes(host) : last?.isLoggedOut);
   return {
     ...(isRental && !moved.includes(host) && { isRental: true }),

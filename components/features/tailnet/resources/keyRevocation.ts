@@ -1,4 +1,10 @@
-/** Revokes the tailnet's keys for start scripts when `p2p:selfProvisioning.generation` changes, or their class is removed. */
+/**
+ * Anybody who has a key for start scripts can join the tailnet. This revokes those keys when
+ * `p2p:selfProvisioning.generation` changes, or their class is removed.
+ * Example: the generation is raised after a leak, but the API fails to delete a key. The run is red, and stores the old
+ * generation, so that the next one tries again.
+ * Rules: components/features/tailnet/README.md#keys-for-start-scripts
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { condition } from "../../../fleet/conditions/catalogue";
@@ -34,6 +40,7 @@ export class KeyRevocation {
 
   constructor({ config, previous: { tailnet, guests } }: RunStart) {
     const written = config.selfProvisioning?.generation ?? config.startGeneration;
+    // A pass of `fleet repair` keeps the recorded generation, because only a person can give start scripts new keys.
     const wanted = isUnattended() ? undefined : written;
     // Versions before 0.9.0 recorded the generation only for guests, and kept it current only while they admitted any.
     const recorded = tailnet.startGeneration ?? (guests?.client ? guests.generation : undefined);

@@ -44,7 +44,8 @@ export class TailnetKeys {
       for (const key of newClassKeys) this.registerClassKey(key);
       return true;
     }
-    // A used key has to stay registered, or the engine would delete it.
+    // No new key can be made, so these hosts wait. Their used keys have to stay registered, or the engine would delete
+    // them. `isNeeded: false` keeps such a key unchanged, and so prevents another attempt to create one.
     for (const key of newJoinKeys)
       if (this.previous.joinKeys.includes(key.host))
         this.registerJoinKey({ ...key, isNeeded: false });

@@ -1,4 +1,10 @@
-/** Registers the tailnet's policy, DNS settings and auth keys, and gives the joining hosts their keys. */
+/**
+ * Registers the tailnet's policy, DNS settings and auth keys, and gives the joining hosts their keys. The policy comes
+ * first, because it defines the keys' tags.
+ * Example: the policy cannot be written. No key is created, the new gpu-7 waits, and hosts that have joined are not
+ * affected.
+ * Rules: components/features/tailnet/README.md#joining
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { valueOf } from "../../../fleet/resources/engineRecord";

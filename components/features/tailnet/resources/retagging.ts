@@ -1,6 +1,9 @@
 /**
  * Replaces a tag in three steps, so that a run which ends early cuts no host off. The policy first admits both tags,
  * then the hosts log in again, and only then does the old tag lose its rules.
+ * Example: gpu-1's provider is corrected, and its new login fails. The old provider's tag keeps its rules until a later
+ * run.
+ * Rules: components/features/tailnet/README.md#tags
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -57,6 +60,7 @@ function findOldTags(
   const peers = tasks
     .filter(({ join, facts }) => join && facts && needsKey(join.spec, facts))
     .flatMap(({ name }) => devices.get(name)?.peer ?? [])
+    // A device that the new policy admits by its address keeps its access without its old tag.
     .filter(({ tags, addresses }) => sharesAny(tags, dropped) && !sharesAny(addresses, wanted));
   if (peers.length === 0) return undefined;
   return {

@@ -1,4 +1,10 @@
-/** Reviews a run's changes to the tailnet before any is made, and puts their losses into the plan. */
+/**
+ * Reviews a run's changes to the tailnet before any is made, because a run that has cut its own SSH could not undo
+ * them. It holds the unsafe ones, and puts the losses of the others into the plan.
+ * Example: the new policy would cut the run's SSH, and gpu-1 is retired. The run only takes gpu-1 out of the live
+ * policy.
+ * Rules: components/features/tailnet/README.md#who-reaches-whom
+ */
 
 import { type FleetId, voterTag } from "../../../../hosts/plan/fleetId";
 import { condition } from "../../../fleet/conditions/catalogue";

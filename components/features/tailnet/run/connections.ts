@@ -1,4 +1,9 @@
-/** Lists the connections over the tailnet that a run must not cut: its own SSH, and the last paths between nodes. Pure. */
+/**
+ * Lists the connections over the tailnet that a run must not cut: its own SSH, and the last paths between nodes. Pure.
+ * Example: hub-1 reaches vast-1 only over the tailnet, so that connection is listed. The one to hub-2 is not, because
+ * its forwarder has measured a direct path too.
+ * Rules: components/features/tailnet/README.md#who-reaches-whom
+ */
 
 import { isIP } from "node:net";
 import {

@@ -1,6 +1,9 @@
 /**
- * Holds back policy and device changes that would cut the run's SSH connections, or the last path between two nodes.
- * Pure.
+ * Holds back policy and device changes that would cut the run's SSH connections, or the last path between two nodes. It
+ * first holds the devices at the ends of each cut, and the policy only if a cut remains. Pure.
+ * Example: with the fleet's tags, the jump host could no longer reach gpu-1's SSH. It keeps its login, and the policy
+ * is written.
+ * Rules: components/features/tailnet/README.md#who-reaches-whom
  */
 
 import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/common/overrides";
@@ -89,6 +92,7 @@ export function guardChange(
   if (isSet(ALLOW_CUT_OFF)) return { tasks, change: wanted };
   const connections = [...sshConnections(tasks, topology), ...lastPaths(predictedTasks, topology)];
   const { change, held, remaining: remainingCuts } = holdCuttingDevices(wanted, connections);
+  // Holding devices is enough if no cut remains. It is also all that can be done if there is no new policy to hold.
   if (remainingCuts.length === 0 || (after === before && !isHeld)) {
     const guarded = tasks.map((task) => {
       const cuts = held.get(task.name);
@@ -100,6 +104,8 @@ export function guardChange(
   }
 
   const moving = movingNodes(predictedTasks, topology);
+  // If the policy would only close the old ports of nodes that change later, as after their training, it merely waits
+  // for them, and the run is not red.
   const waits = remainingCuts.every(
     ({ to, login }) => login === undefined && moving.later.includes(to.name),
   );

@@ -1,4 +1,9 @@
-/** Holds a run that turns `p2p:tailnet` off while a device that it would log out is still needed. Pure. */
+/**
+ * Turning `p2p:tailnet` off logs our devices out. This holds such a run while one of them is still needed. Pure.
+ * Example: vast-1 reaches the leader only over the tailnet. All hosts are held until it has another path, or is
+ * retired.
+ * Rules: docs/network/tailnet.md#leaving
+ */
 
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/common/overrides";

@@ -33,6 +33,8 @@ export function nodeKeyNotices(
   const mayExpire = (host: HostPlan): boolean => {
     const { name } = host;
     const found = facts.get(name);
+    // A tailscaled that is logged out has no key. `hadLogin` is true even if the key has expired, and is missing if the
+    // host could not read it. A tailscaled that does not answer at all is then assumed to have a key.
     if (found?.tailnet)
       return !found.tailnet.ours && (found.tailnet.hadLogin ?? found.tailnet.backend === null);
     if (host.action === "deploy" && hasFolder(host))

@@ -1,6 +1,9 @@
 /**
  * Maintains the fleet's Cloudflare Access objects: it rotates the service token, reverts manual edits, and deletes
- * duplicates.
+ * duplicates. No host may lose its access meanwhile.
+ * Example: the stack has lost its state, and with it the token's secret. The hosts get a new token, and the policy
+ * accepts the old one until all have that.
+ * Rules: components/features/tunnels/README.md
  */
 
 import * as pulumi from "@pulumi/pulumi";

@@ -1,4 +1,10 @@
-/** Prepares the deletion of obsolete tunnels after the rollout, and disconnects connectors that have to go. */
+/**
+ * Cloudflare deletes no connected tunnel. So after the rollout, this chooses the obsolete tunnels that can be deleted,
+ * and disconnects the connectors that have to go.
+ * Example: a host that leaves does not answer, so its connector may still run. Its tunnel stays for a later run, unless
+ * its access is revoked.
+ * Rules: components/features/tunnels/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { nodeKey, nodeOfKey } from "../../../fleet/state/tunnels";

@@ -1,6 +1,9 @@
 /**
- * Puts Cloudflare Access in front of all the fleet's DNS names. It creates the service token before hosts are changed,
- * and the policy and applications before names are published. It also reports names that are unprotected.
+ * Without Cloudflare Access, a tunnel is open to everybody who knows its name. This puts Access in front of all the
+ * fleet's DNS names. It creates the service token before hosts are changed, and the policy and applications before
+ * names are published. It also reports names that are unprotected.
+ * Example: the application for the new gpu-7 cannot be created, so this run does not publish gpu-7's name.
+ * Rules: components/features/tunnels/README.md
  */
 
 import * as pulumi from "@pulumi/pulumi";

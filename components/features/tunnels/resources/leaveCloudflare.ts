@@ -1,4 +1,9 @@
-/** Disconnects the old tunnels after `p2p:cloudflare` is turned off, so that the engine can delete them. */
+/**
+ * Disconnects the old tunnels after `p2p:cloudflare` is turned off, so that the engine can delete them.
+ * Example: gpu-1 is unreachable, and its connector still runs. The engine's deletion would fail, so this deletes that
+ * tunnel through the API.
+ * Rules: docs/network/tunnels.md#leaving
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { announce } from "../../../fleet/resources/previewLog";

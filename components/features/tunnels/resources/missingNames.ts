@@ -1,4 +1,10 @@
-/** Finds the names that forwarders must not look up, because resolvers remember for up to 30 minutes that one is missing. */
+/**
+ * Finds the names that forwarders must not look up, because resolvers remember for up to 30 minutes that one is
+ * missing.
+ * Example: gpu-7's record could not be created. Forwarders get its URL only from the run that creates it, and can then
+ * use it at once.
+ * Rules: components/features/tunnels/README.md#ownership
+ */
 
 import { TUNNEL_DOMAIN } from "../make";
 import { type TunnelsArgs } from "../runTypes";

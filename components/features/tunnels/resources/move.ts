@@ -1,4 +1,9 @@
-/** Checks a run that moves the fleet to another zone or account. */
+/**
+ * A move to another zone or account replaces all of the fleet's names. This refuses a run that could not finish that.
+ * Example: the zone changes in a run with `--limit`. The other hosts would not get the new names, so nothing is
+ * changed.
+ * Rules: docs/network/tunnels.md#names
+ */
 
 import { isInZone } from "../../../../hosts/plan/tunnelNames";
 import { ConfigError } from "../../../fleet/resources/config";

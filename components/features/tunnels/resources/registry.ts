@@ -1,4 +1,9 @@
-/** Registers a run's tunnels with the engine, and keeps track of those that it has registered or refused. */
+/**
+ * Registers a run's tunnels with the engine, and keeps track of those that it has registered or refused. The engine
+ * deletes what a run does not register, so a tunnel with a problem has to be registered too.
+ * Example: Cloudflare's API is down. gpu-1's existing tunnel is registered, and the new gpu-7's is refused.
+ * Rules: components/features/tunnels/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { announce, warn } from "../../../fleet/resources/previewLog";

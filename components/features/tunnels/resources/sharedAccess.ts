@@ -1,6 +1,9 @@
 /**
  * Handles Cloudflare Access in a shard without the voters. The voters' stack owns the service token and protects every
  * DNS name, so this stack only uses the token and checks the protection.
+ * Example: a shard gets the new host gpu-7. Its name is published only after an `up` of the voters' stack has guarded
+ * it.
+ * Rules: components/features/tunnels/README.md
  */
 
 import * as pulumi from "@pulumi/pulumi";

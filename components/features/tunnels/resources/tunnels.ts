@@ -1,6 +1,10 @@
 /**
- * Manages the fleet's tunnels during one run. `open` registers them, `publish` adds Access and the DNS names once the
- * hosts have been probed, and `close` cleans up after the rollout.
+ * Manages the fleet's tunnels during one run, in an order that leaves no name unguarded and cuts no running host off.
+ * `open` registers them, `publish` adds Access and the DNS names once the hosts have been probed, and `close` cleans up
+ * after the rollout.
+ * Example: gpu-7 is new, and gpu-1 is retired. gpu-7's name is published only once Access guards it, and gpu-1's tunnel
+ * is deleted only after the rollout, which stops its connector.
+ * Rules: components/features/tunnels/README.md
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -41,6 +45,7 @@ export async function openTunnels(args: TunnelsArgs): Promise<FleetTunnels> {
 
 class Tunnels implements FleetTunnels {
   private revoked: RememberedTunnel[] = [];
+  /** True if the run holds all hosts, as for an unsafe change of voters. None leaves then, so all keep their tunnels. */
   private keepsAll = false;
   private leftovers: Notice[] = [];
   readonly access: TunnelAccessControl;
@@ -79,6 +84,8 @@ class Tunnels implements FleetTunnels {
     const key = nodeKey(host.name);
     const isRefused = this.registry.refused.has(key);
     const token = isRefused ? undefined : this.registry.tokenOf(key);
+    // A voter whose own tunnel is refused, as when the team has a record with its name, still serves the entry.
+    // Otherwise conflicts about the voters' own names would take the shared name down too.
     const servesEntry =
       (token !== undefined || isRefused) && tunnels.entry?.nodes.includes(host.name);
     // In `up`, a value that is still unknown was lost; it must not be written as an empty one.
@@ -126,6 +133,13 @@ class Tunnels implements FleetTunnels {
     );
   }
 
+  /**
+   * Lets go of the tunnels that no host needs any more.
+   * @param mayRun says whether a node's connector may still run. Its tunnel then stays, because Cloudflare refuses to
+   * delete a connected one, which would fail the run.
+   * @param isRevoked says whether a node loses its access now. It may be compromised, and never stop its connector, so
+   * its tunnel is disconnected and deleted anyway.
+   */
   async close(
     mayRun: (node: string) => boolean,
     isRevoked: (node: string) => boolean = () => false,
