@@ -72,6 +72,8 @@ export const failoverFeature: Feature = (start) => {
         ...notice,
         isNews: true,
       })),
+    // If an earlier run has recorded the failover, the plan has it, and `leader` names the new leader already. One that
+    // this run has just decided is not in the plan, so its leader and its new term are assigned here.
     outputs: (_, { leader }) =>
       Promise.resolve(
         failover && leader

@@ -1,3 +1,9 @@
+/**
+ * Defines what a rollout needs to know besides its hosts' tasks: how many may restart together or fail, who leads and
+ * votes, and what each host records about the run.
+ * Rules: components/fleet/rollout/README.md
+ */
+
 import { type ActivatePresent } from "../../host/spec";
 import { type FleetPolicy } from "../conditions/policy";
 import { type Scope } from "../run/fleetConfig";

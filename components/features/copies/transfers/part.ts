@@ -30,6 +30,7 @@ export function transfersPart(host: DeployHostPlan, program: string): HostPart {
     transfers: {
       folders: SHARED_FOLDERS.map((name) => `${host.aiServicePath}/${name}`),
       home: host.home,
+      // The daemon fetches training files into this folder, but does not create it, so the agent does.
       inbox: `${host.aiServicePath}/data/training`,
     },
   };

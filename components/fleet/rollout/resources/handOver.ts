@@ -44,6 +44,9 @@ export async function handOver(
   }
   if (!next) return;
   const stuck = hosts.find(({ task, result }) => task.handover === "from" && !isActivated(result));
+  // An unprepared new leader does not restart here: `take` turns it away with its own reason, such as a failed
+  // `prepare` or a missing canary. Postponing it behind the old leader would hide that cause, and make each of the two
+  // wait for the other in the recap.
   if (!isPrepared || !stuck) await turns.take(next, next.task.together ?? turns.turnOf(next));
   else await next.postpone(behind(stuck, NEW_LEADER_WAITS, oldLeaderStays(stuck.name)));
 }
