@@ -85,7 +85,7 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
   it("drains no voter, lets no evaluation hold one, and prints the command that waits", async () => {
     fleet.hosts.faults.set("h4", "evaluation").set("h5", "training");
     const { said } = await fleet.up();
-    expect(said).toContain("npx fleet up --wait-for-jobs --limit h5");
+    expect(said).toContain("P2P_WAIT_FOR_JOBS=true P2P_LIMIT=h5 pulumi up");
     expect([fleet.drained, afterJobs()]).toEqual([["w1", "w2"], ["h5"]]);
   });
 
@@ -98,7 +98,7 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
 
   it("arms no untried code while every worker trains", async () => {
     for (const name of fleet.workers) fleet.hosts.faults.set(name, "training");
-    expect((await fleet.up()).said).toContain("npx fleet up --wait-for-jobs --stack");
+    expect((await fleet.up()).said).toContain("P2P_WAIT_FOR_JOBS=true pulumi up --stack");
     expect([fleet.drained, afterJobs()]).toEqual([[], fleet.names]);
   });
 
@@ -181,7 +181,10 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
   it("goes on if its look at the voters fails", async () => {
     const probe = fleet.hosts.probe.bind(fleet.hosts);
     fleet.hosts.probe = (targets) => {
-      const isLook = targets.some(({ name, request }) => name === "w3" && request.daemonOnly);
+      // The last probe of a run asks the daemons too, but all of them run the new commit then.
+      const isLook =
+        fleet.commitOn("h1") !== fleet.pinned &&
+        targets.some(({ name, request }) => name === "w3" && request.daemonOnly);
       return isLook ? Promise.reject(new Error("no sockets are left")) : probe(targets);
     };
     fleet.hosts.faults.set("h1", "busy");
