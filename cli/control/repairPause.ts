@@ -42,8 +42,11 @@ export async function setPause({ stack, json, pause = false }: RepairOptions): P
   process.exitCode = 1;
 }
 
-/** Pauses repair before the first host is rolled back, so that no pass works against it. A failure stops no rollback. */
-export async function pauseForRollback(fleet: HostSelection): Promise<void> {
+/**
+ * Pauses repair before the first host is rolled back, so that no pass works against it. A failure stops no rollback.
+ * @returns whether a pass will see the pause
+ */
+export async function pauseForRollback(fleet: HostSelection): Promise<boolean> {
   const recordHosts = recordHostsIn(fleet);
   const at = timeAfter((await readRecords(recordHosts))?.rollback);
   const record = { kind: "rollback", at, operator: operatorName() } as const;
@@ -53,6 +56,7 @@ export async function pauseForRollback(fleet: HostSelection): Promise<void> {
       ? "fleet repair is paused until the next confirmed up\n"
       : `warning: fleet repair could not be paused, because the pause ${unrecordedOn(missed)}. The rollback goes on without the pause. A pass pauses once it reaches a voter that was rolled back; to be sure, stop its timer\n`,
   );
+  return isRecorded;
 }
 
 const unrecordedOn = (missed: readonly string[]): string =>

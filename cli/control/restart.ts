@@ -126,7 +126,8 @@ export async function applyChange(
     return unconfirmed;
   // The question may have been open for long, and a voter that was down may be up again.
   const latest = options.yes || shown.revise ? surveyed : await surveyWithVoters(selection);
-  if (shown.phase === "rollback" && selection.settings.repair) await pauseForRollback(selection);
+  const pauses = shown.phase === "rollback" && selection.settings.repair !== null;
+  const lacksPause = pauses && !(await pauseForRollback(selection));
   return interruptibly(INTERRUPT_NOTICE, async (signal) => {
     const { probes, change } = (await shown.revise?.(signal)) ?? { probes: latest, change: shown };
     const restart = (except: readonly string[]): Promise<HostResult[]> => {
@@ -140,6 +141,7 @@ export async function applyChange(
       confirmed: true,
       interrupted: signal.aborted,
       hosts: [...results, ...others],
+      ...(lacksPause && { lacksPause }),
       advice: isDeferred
         ? ["`fleet drain` waits for a host's training to finish; --end-jobs ends it instead."]
         : [],

@@ -60,6 +60,8 @@ export interface OperationReport<T extends HostResult = HostResult> {
   readonly hosts: readonly T[];
   /** What the operator should do or know next, one line each, as JSON has it. */
   readonly advice: readonly string[];
+  /** A rollback could not record its pause of repair. JSON lacks this key. */
+  readonly lacksPause?: true;
 }
 
 const EXIT_CODES: Readonly<Record<OperationOutcome, number>> = {
@@ -184,7 +186,11 @@ export function printReport<T extends HostResult>(
   const onlyForText = { cause: undefined, wasTried: undefined, jobsText: undefined };
   const hosts = byName(report.hosts);
   if (options.json)
-    return printJson({ ...report, hosts: hosts.map((one) => ({ ...one, ...onlyForText })) });
+    return printJson({
+      ...report,
+      hosts: hosts.map((one) => ({ ...one, ...onlyForText })),
+      lacksPause: undefined,
+    });
   if (report.confirmed) process.stdout.write(`\n${renderResults(hosts)}`);
   if (report.advice.length > 0) process.stdout.write(`\n${report.advice.join("\n")}\n`);
 }

@@ -37,6 +37,8 @@ export interface Aftermath {
   readonly isPinned: boolean;
   /** True if the rollback has paused repair and failover. */
   readonly isPaused: boolean;
+  /** Too few hosts have recorded that pause, so a pass may not see it. */
+  readonly lacksPause?: true;
 }
 
 const asked = (step: NextStep, advice = step.advice): Advice => ({
@@ -176,7 +178,9 @@ export function adviceForFleet(after: Aftermath): Advice[] {
   const entries = update?.entries ?? [];
   if (!isPaused) return [{ steps, entries }];
 
-  const paused = "Automatic repair and failover are suspended";
+  const paused = after.lacksPause
+    ? "Automatic repair and failover could not be paused, but stop once they reach a voter that was rolled back"
+    : "Automatic repair and failover are suspended";
   const onAll = commandLine(operation.scope, "up");
   const isOneRun = steps[0]?.command === onAll;
   const resume: NextStep =

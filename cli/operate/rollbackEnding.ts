@@ -70,6 +70,7 @@ export async function endRollback(
     commit: toShip,
     isPinned: toShip === commit,
     isPaused: settings.repair !== null && (report.confirmed || written !== undefined),
+    lacksPause: report.lacksPause,
   };
 
   const lacking = isFinal ? hostsForRun(plan, results) : [];

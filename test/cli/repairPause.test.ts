@@ -28,7 +28,7 @@ function onHost({ host }: { host: string }, { stdin }: { stdin: string }) {
 }
 
 /** Returns what a command prints, and its exit code. */
-async function printed(command: () => Promise<void>) {
+async function printed(command: () => Promise<unknown>) {
   const streams = [process.stdout, process.stderr].map((stream) =>
     jest.spyOn(stream, "write").mockReturnValue(true),
   );

@@ -117,11 +117,28 @@ describe("a rollback", () => {
     fleet.hosts.faults.set("h2", "training");
     fleet.hosts.faults.set("w3", "off");
     fleet.breakHost("w2");
+    // By themselves, simulated hosts keep no records of repair.
+    fleet.hosts.handlers.unshift((_, { command }) =>
+      command.includes("rollback.json") ? "notes-done" : undefined,
+    );
     const { text, steps } = await run("rollback --yes --write");
     const advice = steps.map((one) => one.advice).join("\n");
     expect(advice).toMatch(/^Commit and push/m);
     expect(advice).toMatch(/^Automatic repair and failover are suspended/m);
     expect(text).toMatch(/\d less urgent steps? (is|are) not shown/);
+  });
+
+  it("does not call repair suspended if the pause was not recorded", async () => {
+    const { fleet, project } = operator;
+    fleet.settings["repair"] = "on";
+    project.pin = { ...project.pin };
+    const { text, steps } = await run("rollback --yes --write");
+    expect(text).toContain("goes on without the pause");
+    expect(text).not.toContain("are suspended");
+    expect(steps.at(-1)).toMatchObject({
+      advice: expect.stringContaining("could not be paused"),
+      command: "npx fleet up",
+    });
   });
 
   it("advises no retry where the old code has failed", async () => {
