@@ -174,8 +174,13 @@ export function stackForPulumi(folder: string = process.cwd()): PulumiStack {
   return { name: choice.stack, option: choice.kind === "only" ? choice.stack : undefined };
 }
 
+/** Has the lines that this command has printed. A command may choose its stack again, as a deploy does for a Mac. */
+const told = commandCache(new Set<string>());
+
 function tell(choice: Choice, consequence = ""): void {
-  process.stderr.write(`stack: ${escapeControls(describe(choice, consequence))}\n`);
+  const line = `stack: ${escapeControls(describe(choice, consequence))}\n`;
+  if (!told.has(line)) process.stderr.write(line);
+  told.add(line);
 }
 
 const noneSelected = (stacks: readonly string[]): string =>
