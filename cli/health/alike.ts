@@ -22,6 +22,14 @@ export interface AlikeFindings<T> {
   readonly text: string;
 }
 
+/** Makes a finding, which is worded for one host, fit after the names of these hosts. */
+export function wordedFor(names: readonly string[], text: string): string {
+  if (names.length === 1) return text;
+  return text
+    .replace(/^it |^(?=(switches|gets|runs|follows|joined|has|is) )/, "each ")
+    .replace(/^its /, "each one's ");
+}
+
 /**
  * Returns the groups, the largest first.
  * @param leader this host is marked as the leader
@@ -37,6 +45,7 @@ export function alike<T extends HostFinding>(
     const names = [...new Set(members.map(({ host }) => host))];
     const isSame = members.every(({ text }) => text === first.text);
     const who = first.host === leader ? `${leader} (the leader)` : hostList(names, SHOWN_HOSTS);
-    return { first, members, names, text: `${who}: ${first.text}${isSame ? "" : ALIKE}` };
+    const text = `${who}: ${wordedFor(names, first.text)}${isSame ? "" : ALIKE}`;
+    return { first, members, names, text };
   }).sort((a, b) => b.names.length - a.names.length);
 }

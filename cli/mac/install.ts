@@ -24,6 +24,7 @@ import { operationOn } from "../control/restartEnding";
 import { type HostResult, INTERRUPTED, tell } from "../control/results";
 import { describeMove, moveOf } from "../control/rollbackPlan";
 import { stepByName } from "../control/rollbackSteps";
+import { wordedFor } from "../health/alike";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
 import { readFolder } from "../stack/nodeFolder";
 import { readOutputs } from "../stack/outputs";
@@ -127,7 +128,7 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
   if (ending.code === 0) {
     const behind = hostsLeftBehind(evidence).filter((one) => one !== name);
     if (behind.length === 0) return ending;
-    const note = `${hostList(behind, 6)}: runs other code, and will not switch by itself.`;
+    const note = `${hostList(behind, 6)}: ${wordedFor(behind, "runs other code")}, and will not switch by itself.`;
     return { ...ending, note, steps: trial ? [trial] : updateOthers(behind, commit, around) };
   }
   const [mac] = selection.chosen;

@@ -13,7 +13,7 @@ import { describeStorage } from "../../components/host/facts/storage";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { hostList } from "../../components/shared/hostList";
-import { alike } from "../health/alike";
+import { alike, wordedFor } from "../health/alike";
 import { type FleetObservation } from "../health/explain";
 import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
 import { observedLine } from "../health/observed";
@@ -26,7 +26,7 @@ const SHOWN_HOSTS = 3;
 export function remarksOf(status: FleetStatus, probes?: FleetObservation["probes"]): string[] {
   const { hosts, leader, identity, tunnels, round = [], unmanaged = [] } = status;
   const about = (names: readonly string[], text: string) =>
-    names.length === 0 ? [] : [`${hostList(names, SHOWN_HOSTS)}: ${text}`];
+    names.length === 0 ? [] : [`${hostList(names, SHOWN_HOSTS)}: ${wordedFor(names, text)}`];
   const details = hosts
     .filter(({ state }) => state === "HEALTHY")
     .map((one) => ({ host: one.host, text: otherDetail(one, status, probes?.get(one.host)) }))

@@ -352,7 +352,7 @@ describe("fleet install names the trainers whose switch does not follow it", () 
   it("after a run that has changed only another host", async () => {
     operator.fleet.edit("w3", { p2p_port: 8799 });
     await run("up --yes --skip-preview --limit w3");
-    expect((await run("install h1")).text).toContain("w1, w2: runs other code");
+    expect((await run("install h1")).text).toContain("w1, w2: each runs other code");
     await run("up --yes --skip-preview");
     expect(nextJobsOn("w1", "w2")).toEqual([2, 2]);
   });
