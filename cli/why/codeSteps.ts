@@ -30,10 +30,13 @@ export function pinStep(given: StepContext): DraftStep | undefined {
   const { pin, pinState, commit } = codeIn(context) ?? {};
   if (!pin || !commit || pinState === "current") return undefined;
   const running = shortCommit(commit);
+  // The hosts keep only their last deploys, and know nothing of a commit that they have skipped. So any pin may be an
+  // old one, and a deploy from its checkout would take back the code, the settings and the inventory.
+  const afterPull = `pull first, because this checkout may be out of date. If it still pins ${shortCommit(pin)}`;
   const step =
     pinState === "new"
       ? change(
-          `deploy the pinned commit ${shortCommit(pin)}, which a canary tries as soon as one is free`,
+          `${afterPull}, deploy that commit, which a canary tries as soon as one is free`,
           deployOf(context, pin, "--wait-for-canary"),
         )
       : pinState === "replaced"
@@ -42,10 +45,19 @@ export function pinStep(given: StepContext): DraftStep | undefined {
             onFleet(context, "status"),
           )
         : change(
-            `pin ${running}, which the fleet runs, and then commit and push the stack's file`,
+            `${afterPull}, pin ${running}, which the fleet runs, and then commit and push the stack's file`,
             deployOf(context, commit),
           );
   return { ...step, urgency: "code" };
+}
+
+/**
+ * Returns the run that mends something on hosts whose daemons work. A run for only them would also give them a new pin,
+ * and make a voter its canary. The deploy of that pin, which mends them too, then takes its place.
+ */
+export function mendStep(context: StepContext, advice: string): DraftStep {
+  const ofPin = codeIn(context)?.pinState === "new" ? pinStep(context) : undefined;
+  return ofPin ?? change(advice, runCommand(context));
 }
 
 /** Returns the step for hosts that lack the wanted commit, and will not get it by themselves. */

@@ -7,6 +7,7 @@ import { type Problem } from "../../components/fleet/work/types";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { hostList } from "../../components/shared/hostList";
 import { REMEDIES } from "../health/problems";
+import { mendStep } from "./codeSteps";
 import {
   byHand,
   change,
@@ -15,7 +16,6 @@ import {
   look,
   onFleet,
   type DraftStep,
-  runCommand,
   scopeOfDeploy,
   type RankedStep,
   type StepContext,
@@ -129,7 +129,7 @@ export function checkStep(check: FailedCheck, given: StepContext): RankedStep {
   const names = hostList(hosts, SHOWN_HOSTS);
   const step =
     kind === "service"
-      ? change(`start the ${check.name} on ${names} again`, runCommand(context))
+      ? mendStep(context, `start the ${check.name} on ${names} again`)
       : byHand(
           `to mend the ${kind} ${check.name} ${direction} ${names}, ${REMEDY_BY_CAUSE[cause]}; then check again`,
           onFleet(context, "why", ...hosts.slice(0, 1)),

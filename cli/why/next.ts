@@ -7,11 +7,10 @@ import { type Topic } from "../health/concern";
 import { type Explanation } from "../health/explain";
 import { codeNeedOf, needsUpkeep } from "../health/hostNeeds";
 import { troublesOf } from "../health/troubles";
-import { catchUpStep, macStep } from "./codeSteps";
+import { catchUpStep, macStep, mendStep } from "./codeSteps";
 import { checkStep, leaderLogStep } from "./fleetSteps";
 import { silentMemberStep, sudoStep, undeployedStep, unhealthyStep } from "./stateSteps";
 import {
-  change,
   codeIn,
   inVotersStack,
   look,
@@ -21,7 +20,6 @@ import {
   optional,
   type DraftStep,
   restartStep,
-  runCommand,
   type RankedStep,
   type StepContext,
 } from "./stepContext";
@@ -78,11 +76,8 @@ function stepAbout(
       return status?.selfManaged ? macStep(context) : catchUpStep(context);
     case "upkeep":
       return {
-        ...change(
-          `restore what is missing or was changed on ${namesIn(context)}`,
-          runCommand(context),
-        ),
         urgency: "later",
+        ...mendStep(context, `restore what is missing or was changed on ${namesIn(context)}`),
       };
     case "stale-keys":
       return {

@@ -10,7 +10,7 @@ import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp
 import { type Explanation, type WorkObstacle } from "../health/explain";
 import { lacksSpace } from "../health/hostNeeds";
 import { REMEDIES } from "../health/problems";
-import { withdrawnStep } from "./codeSteps";
+import { mendStep, withdrawnStep } from "./codeSteps";
 import { afterDeploy, fleetStep, leaderLogStep, lossStep } from "./fleetSteps";
 import {
   byHand,
@@ -245,7 +245,7 @@ export function problemStep(
             `read why the service ${named} on ${host} keeps exiting`,
             onHost(context, "logs", "--service", named),
           )
-        : change(`install and start the service ${named ?? ""} on ${names}`, runCommand(context));
+        : mendStep(context, `install and start the service ${named ?? ""} on ${names}`);
     case "result-refused":
       return change(
         `fetch the model that is still on ${host}; this drains the host`,
