@@ -103,12 +103,16 @@ const LOGIN = /https?:\/\/[^/]*@|:\/\/[^/]*:(?!\d+\/).*@/is;
 /** Returns a copy that survives JSON, with a mask in place of each value that may be a secret. */
 function masked(value: unknown, key: string, mask: (secret: string) => string): unknown {
   if (Array.isArray(value)) return value.map((item) => masked(item, key, mask));
-  if (isMapping(value))
+  if (isMapping(value)) {
+    // All values below a key such as `credentials` are secrets. The name of a host or a service says nothing.
+    const keyOf = (name: string): string =>
+      shownValue(key, "text") === HIDDEN ? key : ["hosts", "services"].includes(key) ? "" : name;
     return Object.fromEntries(
       Object.entries(value).flatMap(([name, item]) =>
-        item === undefined ? [] : [[name, masked(item, name, mask)]],
+        item === undefined ? [] : [[name, masked(item, keyOf(name), mask)]],
       ),
     );
+  }
   if (value === null) return null;
   const text = typeof value === "string" ? value : JSON.stringify(value);
   return shownValue(key, text) === HIDDEN || LOGIN.test(text) ? mask(text) : text;

@@ -60,3 +60,11 @@ it.each([
   stack.edit("h5", {});
   expect(await planOf(stack)).toMatch(new RegExp(`h1[^]*${shown}: `));
 });
+
+it("stores no value below a key that sounds like a secret, but those of a host with such a name", () => {
+  const root = { credentials: { github: ["hunter2"] }, hosts: { "private-1": { gpu: "A10" } } };
+  const config = { origin: { names: [] } } as unknown as FleetConfig;
+  const stored = JSON.stringify(inputsOf({ root, findings: [] } as unknown as Inventory, config));
+  expect(stored).not.toContain("hunter2");
+  expect(stored).toContain('"gpu":"A10"');
+});
