@@ -80,7 +80,10 @@ export async function checkCloudflare(
   ]);
   const credentials = cloudflareCredentials(Object.fromEntries(own) as object);
   if (!credentials) return failed("cloudflare", "no credentials for the API", CLOUDFLARE_LOGIN);
-  const { baseUrl: _, ...secrets } = Object.fromEntries(own) as Record<string, string | undefined>;
+  const secrets = Object.fromEntries(own.filter(([name]) => name !== "baseUrl")) as Record<
+    string,
+    string | undefined
+  >;
   const padded = paddedSecret("cloudflare", secrets, CLOUDFLARE_LOGIN);
   if (padded) return padded;
   const http = new CloudflareHttp(credentials, undefined, DEADLINE_MS);

@@ -66,7 +66,10 @@ export async function endRollback(
   const isOfSettings = plan.rollback && !takesCodeBack(plan);
   const toShip = isOfSettings ? undefined : target;
   const after: Aftermath = {
-    ...{ plan, results, operation, limit: settings.limit },
+    plan,
+    results,
+    operation,
+    limit: settings.limit,
     commit: toShip,
     isPinned: toShip === commit,
     isPaused: settings.repair !== null && (report.confirmed || written !== undefined),

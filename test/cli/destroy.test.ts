@@ -265,7 +265,7 @@ describe("with Macs whose sudo needs a password, of which h1 leads", () => {
     const keep =
       /keep the fleet:\s+pulumi config set .* npx fleet up; npx fleet drain (.*) --end\n$/;
     trainer = "w1";
-    for (const _ of ["drain", ...MACS]) run.mockResolvedValueOnce(0);
+    ["drain", ...MACS].forEach(() => run.mockResolvedValueOnce(0));
     meanwhile = () => void stack.hosts.faults.set("w1", "off");
     expect(keep.exec((await destroy("--yes", "--wait-for-jobs")).stdout)?.[1]).toBe("h3 w1");
     for (const name of MACS)

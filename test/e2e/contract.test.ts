@@ -242,7 +242,9 @@ for (const [title, start, obstacle] of [
       stack.settings["env"] = { THREADS: "2" };
       const { said } = await stack.preview();
       delete stack.settings["env"];
-      expect(said).toContain("Changed values: h2: THREADS: (not set) → 2 Expected after up:");
+      expect(said).toContain(
+        "Changed values: h2: THREADS: (not set) → 2 Unchanged since the last up:",
+      );
     });
 
     it("report the text of a unit that is to change", async () => {

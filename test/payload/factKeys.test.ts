@@ -2,7 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import * as z from "zod";
+import type * as z from "zod";
 import { factsSchema } from "../../components/host/facts";
 
 /** Maps each key to the keys of its value. `*` stands for a list's items and for computed keys. */
@@ -16,7 +16,10 @@ const UNKNOWN = "?";
 /** The agent builds these keys, and the schema does not read them. */
 const NOT_READ = [
   // The agent removes them before it answers.
-  ...["failure", "managers", "observed.stalls.*.hours", "observed.stalls.*.long"],
+  "failure",
+  "managers",
+  "observed.stalls.*.hours",
+  "observed.stalls.*.long",
   // Only the agent needs them.
   ...["file", "name", "targets", "why"].map((key) => `competitors.*.${key}`),
   "oldDaemon.startedAt",

@@ -12,7 +12,7 @@ import { guardHeldHosts, stageAll } from "../resources/stage";
 import { withFreeCanary } from "../rollout/freeCanary";
 import { withWantedCode } from "../rollout/resources/sameCode";
 import { makeGoals, type HostGoal, type GoalOptions, rebuildGoals } from "../run/goals";
-import { Features, type RunStart } from "../run/hooks";
+import { type Features, type RunStart } from "../run/hooks";
 import { type PartialRun } from "../run/leftOut";
 import { keepRunningWork } from "../run/runningWork";
 import { type Task } from "../run/task";

@@ -14,7 +14,7 @@ import { relaySetsOf } from "../rollout/groups";
 import { rollOut } from "../rollout/resources/rollout";
 import { type RolloutOptions } from "../rollout/rolloutOptions";
 import { type HostGoal } from "../run/goals";
-import { Features, type RunStart } from "../run/hooks";
+import { type Features, type RunStart } from "../run/hooks";
 import { RolloutGuard } from "../run/rolloutGuard";
 import { deployOf, type RunDeploy } from "../run/runDeploy";
 import { type Task } from "../run/task";

@@ -164,7 +164,9 @@ function groupOutcomes(outcomes: RecapInput["outcomes"]): Recap["groups"] {
       detail: first.detail,
       ...(first.code && { code: first.code }),
       ...(first.line && { line: first.line }),
-      ...(first.also && { also: first.also.map(({ remedy: _, ...stored }) => stored) }),
+      ...(first.also && {
+        also: first.also.map(({ code, detail, line }) => ({ code, detail, ...(line && { line }) })),
+      }),
       ...(first.summary === undefined ? {} : { summary: first.summary }),
       hosts: names(members),
     }),

@@ -24,7 +24,7 @@ import os
 from agent import state
 from agent.journal import Failed, now
 from agent.paths import BASE, SECRET_ENV, STATE, SWITCH_JOURNAL
-from agent.release import deploys, leadership, release, switch_journal
+from agent.release import deploys, leadership, release
 from agent.system import files
 
 TYPE_CHECKING = False
@@ -240,6 +240,9 @@ def switching_fact() -> dict[str, object] | None:
     """Describes the new release that the host is trying now, which it records only afterwards."""
     if not os.path.exists(SWITCH_JOURNAL) or not state.is_locked():
         return None
+    # It loads subprocess, which would slow every probe down.
+    from agent.release import switch_journal
+
     switch = switch_journal.load()
     if not switch or switch["action"] != "up" or switch.get("leadershipOnly") or "sameAs" in switch:
         return None

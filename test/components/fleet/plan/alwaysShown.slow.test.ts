@@ -104,7 +104,9 @@ const DRIFT: Record<string, Change<Drift>> = {
     ["h2", "-accept"],
   ],
   "a missing service": [
-    ({ services: { entry: _, ...services } }) => ({ services }),
+    ({ services }) => ({
+      services: Object.fromEntries(Object.entries(services).filter(([name]) => name !== "entry")),
+    }),
     ["h2", "service entry: absent → running"],
   ],
 };
