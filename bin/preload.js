@@ -4,6 +4,7 @@
  */
 const path = require("node:path");
 require("./runtime/directLoopback.js");
+const { attachDebuggerLate } = require("./runtime/lateDebugger.js");
 const { loadSdkLate } = require("./runtime/lateModules.js");
 const { skipRecords } = require("./runtime/sdkRecords.js");
 const { hideLongOutputs } = require("./runtime/stackOptions.js");
@@ -13,3 +14,4 @@ const program = path.join(process.cwd(), "index.js");
 loadSdkLate(program);
 hideLongOutputs(program);
 skipRecords(program);
+attachDebuggerLate(program);

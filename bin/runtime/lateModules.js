@@ -57,6 +57,8 @@ const LATE_MODULES = [
   // These two serialize functions. Only the SDK versions for Node 20 have the second.
   "@pulumi/pulumi/typescript-shim.js",
   "@npmcli/arborist",
+  // The Automation API starts runs, and a run does not use it.
+  "@pulumi/pulumi/automation/index.js",
   // The SDK needs these only for `pulumi --tracing`.
   "@opentelemetry/exporter-zipkin",
   "@opentelemetry/instrumentation",

@@ -194,7 +194,7 @@ Next:
       source: { commit: "b".repeat(40), dirty: false },
     });
     const { stdout } = await fleet("why", "w1", "--stack", "prod");
-    expect(stdout).toMatch(/^w1 .*Nothing needs to be done\.\n[^]*switches to ccccccc/);
+    expect(stdout).toMatch(/^w1: .*Nothing needs to be done\.\n[^]*switches to ccccccc/);
     expect(stdout).not.toContain("Next:");
     expect((await why("w1")).next.command).toBe("npx fleet logs w1 -f");
   });
@@ -268,7 +268,7 @@ describe("a host without a login", () => {
     const { code, stdout } = await fleet("why", "w1");
     expect(code).toBe(1);
     expect(flat(stdout)).toMatch(
-      /^w1 .*UNREACHABLE .* still in the mesh: heard by v1, v2, v3 .*The machine runs/,
+      /^w1: UNREACHABLE .* still in the mesh: heard by v1, v2, v3 .*The machine runs/,
     );
     forget(NAMES);
     expect(await why("w1")).toMatchObject({ mesh: { state: "down" }, service: null });
@@ -326,7 +326,7 @@ describe("a host without a login", () => {
   it("shows the errors of a refused entry", async () => {
     edit({ ssh_port: "22x" });
     expect(flat((await fleet("why", "w1")).stdout)).toMatch(
-      /^w1 .*: REFUSED .* entry error, line \d+: expected an integer/,
+      /^w1: REFUSED .* entry error, line \d+: expected an integer/,
     );
   });
 

@@ -44,6 +44,14 @@ describe("modules that the SDK loads late", () => {
     ).toEqual([true, true, true]);
   });
 
+  it("include the Automation API, which works as before", () => {
+    expect(
+      inNode(`const { automation } = require("@pulumi/pulumi");
+        const isLoaded = () => Object.keys(require.cache).some((file) => file.endsWith("/localWorkspace.js"));
+        console.log(JSON.stringify([isLoaded(), automation.fullyQualifiedStackName("a", "b", "c"), isLoaded()]))`),
+    ).toEqual([false, "a/b/c", true]);
+  });
+
   it("include OpenTelemetry, which the runner loads only to trace", () => {
     expect(
       inNode(`const tracing = require("@pulumi/pulumi/cmd/run/tracing.js");
@@ -56,4 +64,17 @@ describe("modules that the SDK loads late", () => {
         process.exit()`),
     ).toEqual([false, false, true, true, true]);
   });
+});
+
+it("attaches no debugger before a program, and still names the file of a function that cannot be serialized", () => {
+  const [isAttached, message] = inNode(`const { runtime } = require("@pulumi/pulumi");
+    require("@pulumi/pulumi/runtime/closure/v8Hooks.js").isInitializedAsync().then(async () => {
+      const isAttached = process.moduleLoadList.includes("NativeModule inspector");
+      const source = "(() => { const native = Math.max.bind(null); return () => native(); })()";
+      const capturing = require("node:vm").runInThisContext(source, "/project/provider.js");
+      const message = await runtime.serializeFunction(capturing).catch((error) => error.message);
+      console.log(JSON.stringify([isAttached, message]));
+    })`) as [boolean, string];
+  expect(isAttached).toBe(false);
+  expect(message).toContain("provider.js");
 });
