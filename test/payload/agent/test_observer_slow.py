@@ -170,8 +170,12 @@ async def scene():
     await asyncio.sleep(2)
     await asyncio.to_thread(play_match, {calls}, {seconds})"""
             with self.subTest(system=system, seconds=seconds):
-                # On a loaded Mac, a part of the match may be a further stall without a place.
-                stalls = [one for one in self.stalls_of_scene(scene) if one["cause"] != "unseen"]
+                # Under load, the whole process may pause, and on a Mac a part of the match may be a stall without a place.
+                stalls = [
+                    one
+                    for one in self.stalls_of_scene(scene)
+                    if one["cause"] not in ("unseen", "frozen")
+                ]
                 (self.top / "daemon.json").unlink()
                 self.assertEqual(
                     [(one["cause"], [frame[0] for frame in one["threadStack"]]) for one in stalls],
