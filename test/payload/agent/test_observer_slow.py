@@ -170,7 +170,7 @@ async def scene():
     await asyncio.sleep(2)
     await asyncio.to_thread(play_match, {calls}, {seconds})"""
             with self.subTest(system=system, seconds=seconds):
-                # Under load, the whole process may pause, and on a Mac a part of the match may be a stall without a place.
+                # Under load, the process may freeze, and a Mac may see a stall without a place.
                 stalls = [
                     one
                     for one in self.stalls_of_scene(scene)
