@@ -93,7 +93,9 @@ onLab(`a tailnet with joined hosts`, () => {
     stack.settings = { ...usual, version: "1.102.9", sha256: { aarch64: "0".repeat(64) } };
     const preview = both(await stack.pulumi("preview"));
     stack.settings = usual;
-    expect(preview).toMatch(/g1, h1, h2: held: p2p:tailnet\.sha256\.\w+ is not set, and this host/);
+    expect(preview).toMatch(
+      /held +3 g1, h1, h2\s+p2p:tailnet\.sha256\.\w+ is not set, and this host/,
+    );
   });
 
   it("gives one message when the credentials are missing, and changes nothing", async () => {
