@@ -98,7 +98,9 @@ describeUnless(why)(
       lab.configure({ "p2p:source": { repository: REPOSITORY, commit: first } });
       await lab.sh(rest.join("\n"));
       await lab.expectSettledOn(RELEASE.version);
-      expect(await lab.kept()).toEqual(before);
+      // The older version rewrites the programs of our own supervisord in its form, and so restarts tailscaled on c2.
+      const pids = [before.pids[0], expect.any(String), before.pids[2]];
+      expect(await lab.kept()).toEqual({ ...before, pids });
       expect(await jobs.after(TRAINER)).toBe("First");
       expect(
         JSON.parse(await lab.fleet.on(LEADER, "curl -s 127.0.0.1:8770/work/status")),

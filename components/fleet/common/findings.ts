@@ -75,13 +75,20 @@ export function summarizeFindings(findings: readonly Finding[], file: string): s
     byRule.set(code, [...(byRule.get(code) ?? []), group]);
   }
   return [...byRule].flatMap(([code, groups]) => {
+    // Each clone of one disk has a warning of its own about their host key, and all of them say the same.
+    const isPerClone = code === "duplicate-host-key";
     // "1 more" takes a line too, so a single one is shown in its place.
-    const isWhole = groups.length === SHOWN_GROUPS + 1 || ABOUT_ACCESS.includes(code);
+    const isWhole =
+      groups.length === SHOWN_GROUPS + 1 || (ABOUT_ACCESS.includes(code) && !isPerClone);
     const shown = isWhole ? groups.length : SHOWN_GROUPS;
     const more = groups.length - shown;
+    const others = groups.slice(shown).flatMap(({ hosts }) => hosts);
+    const who = isPerClone ? `${hostList(others, SHOWN_HOSTS)}: ` : "";
     return [
       ...groups.slice(0, shown).map(lineOf),
-      ...(more > 0 ? [`${file}: ${more} more like these (${code}): npx fleet check ${file}`] : []),
+      ...(more > 0
+        ? [`${file}: ${who}${more} more like these (${code}): npx fleet check ${file}`]
+        : []),
     ];
   });
 }

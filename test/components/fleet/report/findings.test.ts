@@ -33,6 +33,15 @@ describe("summarizeFindings", () => {
     ]);
   });
 
+  it("names the further clones of one disk in one line", () => {
+    const findings = [1, 2, 3, 4, 5].map((index) =>
+      finding(`hosts.h${index}`, `is ${index}`, { code: "duplicate-host-key" }),
+    );
+    expect(summarizeFindings(findings, "f.yaml").slice(3)).toEqual([
+      "f.yaml: h4, h5: 2 more like these (duplicate-host-key): npx fleet check f.yaml",
+    ]);
+  });
+
   it("keeps findings of the fleet separate", () => {
     const findings = ["p2p_voters[0]", "p2p_voters[1]"].map((path) => finding(path, "is no host"));
     expect(summarizeFindings(findings, "f.yaml")).toHaveLength(2);
