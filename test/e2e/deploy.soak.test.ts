@@ -11,7 +11,7 @@ afterEach(() => stack.close());
 it("shows the plan of each documented command, and changes nothing", async () => {
   stack.repository.commit("Second", "trial");
   const before = stack.settingsText();
-  const names = { BRANCH: "trial", REF: "trial", "gpu-7": "g1" };
+  const names = { BRANCH: "trial", COMMIT: "trial", REF: "trial", "gpu-7": "g1" };
   for (const [, ...words] of commandsToRun("fleet", "deploy", names))
     expect(await stack.command(...words, "--stack", "lab")).toMatchObject({
       code: 1,
