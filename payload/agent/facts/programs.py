@@ -83,6 +83,9 @@ def lost_programs(old_pid: int, lookup: Lookup) -> list[str]:
     cwd = inspection.link_of(old_pid, "cwd")
     search = old_processes.environment_of(old_pid).get("PATH", os.defpath)
     folders = [os.path.normpath(os.path.join(cwd, one)) for one in search.split(":")]
+    # A probe without root, as of a Mac with a sudo password, takes our own daemon for an old one.
+    if f"{VENV}/bin" in folders:
+        return []
     names = [name for name in CALLED.split() if not (lookup.finds(name) or lookup.withholds(name))]
     return [path for path in (find_in(folders, name) for name in names) if path]
 

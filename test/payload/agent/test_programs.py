@@ -101,6 +101,9 @@ class Takeover(WithPrograms):
         lost = self.lost(self.ours, f"{self.top}/conda", "nvm")
         self.assertEqual(lost, ["conda/aria2c", "conda/aws", "nvm/npx"])
 
+    def test_loses_nothing_of_a_daemon_that_we_have_started(self):
+        self.assertEqual(self.lost(self.leader, "stand-ins", "/opt/ringrift-p2p/venv/bin"), [])
+
     def test_leaves_out_what_is_withheld(self):
         self.program("conda/vastai", "conda/hcloud", "conda/tailscale")
         # The team has passed Hetzner's key, so that command is not withheld.
