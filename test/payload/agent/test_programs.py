@@ -102,7 +102,7 @@ class Takeover(WithPrograms):
         self.assertEqual(lost, ["conda/aria2c", "conda/aws", "nvm/npx"])
 
     def test_loses_nothing_of_a_daemon_that_we_have_started(self):
-        self.assertEqual(self.lost(self.leader, "stand-ins", "/opt/ringrift-p2p/venv/bin"), [])
+        self.assertEqual(self.lost(self.leader, "stand-ins", f"{programs.VENV}/bin"), [])
 
     def test_leaves_out_what_is_withheld(self):
         self.program("conda/vastai", "conda/hcloud", "conda/tailscale")
