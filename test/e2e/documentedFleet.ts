@@ -9,6 +9,7 @@ const NAMES = {
   HOST: "h2",
   NAME: "h2",
   "vast-*": "h*",
+  "vast-1": "h2",
   "vast-3": "h2",
   d1: "h2",
   MONITOR: "h1",

@@ -198,7 +198,7 @@ onLab("a team's project", () => {
         project.edit(INVENTORY, ["hosts", "h2", "p2p_port"], 8780);
         project.edit(SETTINGS, ["config", "p2p:allowQuorumLoss"], true);
       });
-      expect(comment).toContain("### Fleet `prod`: 3 hosts to change\n");
+      expect(comment).toContain("### Fleet `prod`: 3 hosts to change, network access to change\n");
       // For the other host, this is a change of a peer's port.
       expect(comment).toMatch(/^ {2}h2:\n(?: {4}.*\n)*? {4}--port: 8770 → 8780\n/m);
       expect(code).toBe(0);
