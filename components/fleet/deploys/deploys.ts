@@ -158,20 +158,31 @@ export class Deploys {
       .sort((a, b) => compareText(a.id, b.id));
     return changes.reduce(
       (history, change) => this.withRollbackByName(withChange(history, change, changes)),
-      this.withRollbackByName(this.withoutTrialAsTarget(new History(recorded, code))),
+      this.withRollbackByName(this.withTrueTarget(new History(recorded, code))),
     );
   }
 
-  /** Version 0.11.0 may have recorded a trial on a worker as the release before a deploy. The voters know what they ran. */
-  private withoutTrialAsTarget(history: History): History {
+  /**
+   * Corrects the release before the last deploy, because the voters, or else most hosts, know what they ran. Version
+   * 0.11.0 may have recorded a trial on a worker there. A run that sees neither a voter nor most hosts records no commit,
+   * as when the only voter is a Mac with a sudo password. Its rollback would then leave the bad commit pinned.
+   */
+  private withTrueTarget(history: History): History {
     const { lastOfVoters: last, all, code } = history;
-    if (last?.action !== "up" || !last.from.id || history.find(last.from.id)) return history;
-    const ranBefore = [...this.hostReports.voters].flatMap(([name, { release }]) => {
+    if (last?.action !== "up") return history;
+    const isUnknown = last.from.commit === null && last.to.commit !== null;
+    if (!isUnknown && (!last.from.id || history.find(last.from.id))) return history;
+    const ranBefore = ({ release }: Facts, name: string): string[] => {
       const running = this.releaseOn(name);
-      return (history.isAffectedBy(running, last) ? release.previous : running)?.commit ?? [];
-    });
-    const commit = mostCommon(ranBefore) ?? null;
-    if (history.isSameCode(commit, last.from.commit)) return history;
+      const commit = (history.isAffectedBy(running, last) ? release.previous : running)?.commit;
+      return commit ? [commit] : [];
+    };
+    const { hostReports } = this;
+    const commits = hostReports.hasVoters
+      ? [...hostReports.voters].flatMap(([name, facts]) => ranBefore(facts, name))
+      : hostReports.agreed((facts, name) => (isUnknown ? ranBefore(facts, name) : []));
+    const commit = mostCommon(commits) ?? null;
+    if (history.isSameCode(commit, isUnknown ? last.to.commit : last.from.commit)) return history;
     const brought = all.filter(({ id, to }) => id < last.id && to.commit === commit).at(-1);
     const mended = { ...last, from: brought?.to ?? { id: "", commit } };
     return new History([...all, mended], code);

@@ -310,3 +310,15 @@ describe.each([
     expect([pinned(), ...runs("h3", "w1")]).toEqual([1, 1, 1]);
   });
 });
+
+it("pins the commit before if the only voter is the Mac, and the deploy has seen only half of the hosts", async () => {
+  await install(["h1"]);
+  await deploy();
+  await operator.project.run(["install", "h1"]);
+  for (const name of ["w2", "w3"]) operator.fleet.hosts.withoutSsh.add(name);
+  await deploy();
+  await operator.project.run(["install", "h1"]);
+  expect(runs("h1", "w1")).toEqual([3, 3]);
+  await rollBack();
+  expect([pinned(), ...runs("w1")]).toEqual([2, 2]);
+});
