@@ -1,7 +1,7 @@
 """
 Checks in advance that a new daemon can replace the running one, when p2p-fleet first takes over or
-the daemon's user or folder changes. components/fleet/conditions/succession.ts acts on the result. In
-the agent's state, `good` is the digest of the last healthy release, if there is one.
+the daemon's user or folder changes. components/fleet/conditions/succession.ts acts on the result.
+In the agent's state, `good` is the digest of the last healthy release, if there is one.
 """
 
 from __future__ import annotations
