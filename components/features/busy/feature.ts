@@ -11,6 +11,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { matchesLimit } from "../../fleet/common/limit";
 import { type Notice } from "../../fleet/conditions/notice";
+import { NO_CANARY } from "../../fleet/conditions/rolloutHolds";
 import { noteOwnWork } from "../../fleet/resources/stackRun";
 import { failureOf } from "../../fleet/run/commandResult";
 import { isPlanned } from "../../fleet/run/forecast";
@@ -281,6 +282,11 @@ class BusyRun implements FeatureRun {
       distrust,
       failures: this.failures,
     };
-    return busyNotices(hosts, pulumi.getStack(), pending.length > 0 ? waiting : config.limit);
+    // The command that waits leaves out hosts that switch by themselves, but not those that still lack a canary.
+    const behind = [...end.results].flatMap(([name, { activateDecision: decision }]) =>
+      decision.kind === "waiting" && decision.code === NO_CANARY.code ? name : [],
+    );
+    const limit = pending.length > 0 ? [...new Set([...waiting, ...behind])].sort() : config.limit;
+    return busyNotices(hosts, pulumi.getStack(), limit);
   }
 }

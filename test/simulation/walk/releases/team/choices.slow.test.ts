@@ -71,3 +71,9 @@ describe("a rollback before any host has the commit lets the run go on", () =>
       (moment) => [moment, 3, `${SHIPPED}; w3 rests; deploy good and roll back ${moment}`] as const,
     ),
   ));
+
+it.each([
+  "deploy idle and roll back before the soak",
+  "deploy good and roll back during the second switch; w2 loses SSH; a colleague rolls back; w2 is terminated; run the printed rollback",
+  "w2 rests; the queue fills; deploy good on w3,h2; move the leader to h2; a colleague rolls back; w2 finishes; up",
+])("finds no fault in: %s", async (sequence) => void (await expectSoundSequence(sequence)));

@@ -126,10 +126,13 @@ export class Operator {
     let stopped: { readonly pin: Version | undefined } | undefined;
     const rollBack = async (switching: string | undefined): Promise<void> => {
       const { pin } = project;
-      oracle.noteRunSoFar(pin, switching);
+      const hasArrived = oracle.noteRunSoFar(pin, switching);
+      const { changes } = oracle.wishes;
       if (isElsewhere) project.pin = deployed;
       const { code } = await this.judge(ROLLBACK, runMeanwhile);
-      if (code !== 2) stopped = { pin: isElsewhere ? undefined : project.pin };
+      // Before any host has the commit, a rollback may find no deploy to take back. The run then goes on.
+      const hasActed = hasArrived || oracle.wishes.changes > changes;
+      if (code !== 2 && hasActed) stopped = { pin: isElsewhere ? undefined : project.pin };
       if (isElsewhere) project.pin = pin;
     };
     const { result, begun } = await duringRun(fleet, moment, rollBack, () => this.run(words));

@@ -88,8 +88,9 @@ export class Oracle {
   /**
    * Call this before a rollback in the middle of a run.
    * @param switching names the host that is trying the run's release now
+   * @returns whether any host has that release
    */
-  noteRunSoFar(asked: Version, switching: string | undefined): void {
+  noteRunSoFar(asked: Version, switching: string | undefined): boolean {
     const { fleet, wishes } = this;
     const versionOn = (host: string) => (host === switching ? asked : fleet.versionOn(host));
     const hasArrived = fleet.names.some(
@@ -97,9 +98,10 @@ export class Oracle {
     );
     this.pins.noteSwitch(switching, asked);
     this.seen = new Map(fleet.names.map((host) => [host, versionOn(host)]));
-    if (!hasArrived) return;
+    if (!hasArrived) return false;
     wishes.deployed(asked, ["h2", "h3"].map(versionOn));
     this.promises.forget();
+    return true;
   }
 
   /**

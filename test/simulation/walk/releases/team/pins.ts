@@ -65,6 +65,8 @@ export class Pins {
       }
       if (!mayRefuse || hasChanged)
         return ["a rollback is refused without a reason: see its error"];
+      // A printed command has nothing left to do once its only host is retired.
+      if (hasId && fleet.retired.has(words[words.indexOf("--limit") + 1] ?? "")) return [];
       const offers = (verb: string): boolean => text.includes(`npx fleet ${verb} `);
       const isOnVoters = hasDeploy && wishes.deploysOnVoters > 0;
       return offers("deploy") && (offers("rollback") || !isOnVoters)
