@@ -44,6 +44,9 @@ export function stepsAfter(
   const command = commandLine({ stack: deployment.stack, deployId: recap.deployId }, "rollback");
   const goBack = { advice: "To go back", command };
   if (macs.some(({ hasSwitched }) => hasSwitched)) return [{ ...goBack, ...ABOUT_CODE }];
+  // Every other step assumes the new pin.
+  if (deployment.pinnedMeanwhile)
+    return [pinAgain(deployment, deployment.pinnedMeanwhile, command)];
   return [
     ...macs.flatMap((mac) => forMac(deployment, recap, mac, goBack)),
     ...ofRun,
@@ -131,6 +134,16 @@ function confirmOldPin(
         command: onAllHosts(deployment, "up"),
       };
   return [{ ...action, ...ABOUT_CODE, isAlwaysShown: true }];
+}
+
+function pinAgain(deployment: Deployment, other: string, rollback: string): RecapStep {
+  return {
+    advice: `The next up would ship ${short(other)}. To keep this deploy, pin its commit again`,
+    command: deployAgain(deployment),
+    or: [{ advice: "to take it back", command: rollback }],
+    ...ABOUT_CODE,
+    isAlwaysShown: true,
+  };
 }
 
 function shipFix({ stack }: Deployment): RecapStep {

@@ -18,6 +18,8 @@ export interface Deployment {
   readonly target: TargetCommit;
   /** The commit that the stack's file had before. */
   readonly pinned: string;
+  /** Somebody has put this commit into the stack's file during the run, in place of the new one. */
+  readonly pinnedMeanwhile?: string;
   readonly file: string;
   /** The stack, if the user has named it. */
   readonly stack?: string;
@@ -53,12 +55,16 @@ export interface Deployed {
   /** What is left to do. The caller prints it last. @default nothing */
   readonly steps?: readonly RecapStep[];
   /** Set if the commit has had no trial, because the hosts that seemed free have failed, and these were busy. */
-  readonly stillBusy?: { readonly commit: string; readonly hosts: readonly string[] };
+  readonly stillBusy?: {
+    readonly commit: string;
+    readonly hosts: readonly string[];
+    readonly pinned: string;
+  };
   /** True if `keepsSettings` has prevented the run. */
   readonly hasOtherSettings?: boolean;
 }
 
-/** Says how a deployment has ended. `pin` is the commit that the stack's file has in the end. */
+/** Says how a deployment has ended. `pin` is the commit that it leaves in the stack's file. */
 export type Ending =
   | { readonly pin: "new"; readonly result: RunRecap }
   /** The run has not finished, and hosts may run either commit. The file has the new one. */

@@ -119,11 +119,13 @@ function departures({ leaving = [] }: Deployment, recap: RunRecap | undefined): 
 
 /** Says which commit the stack's file has in the end, and what that means for repair and for other stacks. */
 function aboutPin(deployment: Deployment, ending: Ending): string[] {
-  const { file, target, pinned, limit, hasRepair, hasOtherStacks } = deployment;
+  const { file, target, pinned, pinnedMeanwhile, limit, hasRepair, hasOtherStacks } = deployment;
   const suspended = (event: string): string[] =>
     hasRepair ? [`Automatic repair and failover are suspended until ${event}.`] : [];
   const isNew = target.commit !== pinned;
   const fullRun = "a run on all hosts has finished";
+  if (pinnedMeanwhile !== undefined)
+    return [`${file} was changed during the run, and pins ${short(pinnedMeanwhile)} now.`];
   if (ending.pin === "undecided")
     return [`${file} pins ${short(target.commit)}.`, ...(isNew ? suspended(fullRun) : [])];
   if (ending.pin === "new")

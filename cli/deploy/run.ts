@@ -43,6 +43,8 @@ interface Attempt {
   readonly stack: string;
   /** The hosts to wait for, whatever the preview finds. @default those that the preview finds busy */
   readonly busy?: readonly string[];
+  /** The pin before the first attempt, which leaves the new commit pinned if a new host has got it. */
+  readonly pinned?: string;
 }
 
 /** Deploys the ref, and returns the exit code. */
@@ -64,8 +66,8 @@ export async function deployWithResult(
   const first = await attempt({ ref, stack }, { ...options, limit });
   if (!first.stillBusy || !options.waitForCanary) return first;
   tell("\nNo free host could try it. Planning again, with a wait for a busy one.");
-  const { commit, hosts } = first.stillBusy;
-  const second = await attempt({ ref: commit, stack, busy: hosts }, { ...options, limit });
+  const { commit, hosts, pinned } = first.stillBusy;
+  const second = await attempt({ ref: commit, stack, busy: hosts, pinned }, { ...options, limit });
   // Without a second run, what the first one has left open is still to do.
   const steps = [...(second.steps ?? []), ...(second.updated ? [] : (first.steps ?? []))];
   return { ...second, steps };
@@ -109,12 +111,12 @@ async function planAndShip(asked: Attempt, options: DeployOptions): Promise<Depl
 
 /** Finds the commit, and prints the plan for it. */
 async function plan(
-  { ref, stack, busy }: Attempt,
+  { ref, stack, busy, pinned }: Attempt,
   { pin, settings }: { readonly pin: SourcePin } & Pick<Shipment, "settings">,
   options: DeployOptions,
 ): Promise<PlanOutcome> {
   const given = {
-    pinned: pin.commit,
+    pinned: pinned !== undefined && pin.commit === ref ? pinned : pin.commit,
     file: pin.file,
     stack: options.stack,
     limit: options.limit === undefined ? null : splitPatterns(options.limit),

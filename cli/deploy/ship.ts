@@ -8,6 +8,7 @@ import { readRefusal, refusalText } from "../../components/features/confirmation
 import { SECRET_SETTINGS } from "../../components/features/repair/programDigest";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { tableWidth } from "../common/terminal";
+import { UsageError } from "../common/usageError";
 import { interruptibly } from "../control/approval";
 import { type OperateOptions } from "../control/options";
 import { INTERRUPTED } from "../control/results";
@@ -55,13 +56,14 @@ async function pinAndRun(
 ): Promise<Deployed> {
   const { commit } = deployment.target;
   // The file is read again, so that a comment which was added since the plan is not overwritten.
-  writeCommit(readPin(stack), commit);
+  const before = readPin(stack);
+  writeCommit(before, commit);
   tell(`Deploying ${short(commit)}...`);
   const run = await up(stack, `fleet deploy ${short(commit)}`);
   const changed = readRefusal();
   if (changed) {
     const written = readPin(stack);
-    if (written.commit === commit) writeCommit(written, deployment.pinned);
+    if (written.commit === commit) writeCommit(written, before.commit);
     return refuseOutdatedPlan(changed);
   }
 
@@ -74,9 +76,8 @@ async function pinAndRun(
     result && macs.some(({ outcome }) => outcome !== "held")
       ? { pin: "new", result }
       : await settle({ stack, deployment, signal, edits }, { ...run, result });
-  // A rollback during the run may have pinned a commit that is older than the one before this deploy.
-  const pinned = ending.pin === "old" ? readPin(stack).commit : deployment.pinned;
-  const shown = { ...deployment, pinned, waitsNext: deployment.waitsNext && !signal.aborted };
+  const waitsNext = deployment.waitsNext && !signal.aborted;
+  const shown = { ...withLatestPin(deployment, ending, stack), waitsNext };
   process.stdout.write(`\n${renderEnding(shown, ending, tableWidth(), macs)}`);
 
   const [updated, steps] = [hostsOn(commit, result), stepsAfter(shown, ending, macs)];
@@ -85,8 +86,23 @@ async function pinAndRun(
   const hasFailed = run.code !== 0 || macs.some(({ outcome }) => outcome === "failed");
   const isShipped = ending.pin === "new" && hasArrived(commit, result);
   const hosts = result?.isRolledBack ? [] : busyCanaries(result?.commits);
-  const stillBusy = hosts.length > 0 ? { commit, hosts } : undefined;
+  const stillBusy = hosts.length > 0 ? { commit, hosts, pinned: shown.pinned } : undefined;
   return { code: isShipped && !hasFailed ? 0 : 1, updated, steps, stillBusy };
+}
+
+/** Adds what the stack's file pins in the end, because a rollback or an editor may have changed it during the run. */
+function withLatestPin(deployment: Deployment, ending: Ending, stack: string): Deployment {
+  try {
+    const { commit } = readPin(stack);
+    if (ending.pin === "old") return { ...deployment, pinned: commit };
+    return commit === deployment.target.commit
+      ? deployment
+      : { ...deployment, pinnedMeanwhile: commit };
+  } catch (error) {
+    // A file that is half edited must not hide the run's result.
+    if (error instanceof UsageError) return deployment;
+    throw error;
+  }
 }
 
 /** @param changed names the inputs that are no longer those of the plan */

@@ -27,7 +27,7 @@ import {
   WAY_BACK,
 } from "./rollbackDuringRun";
 import { endRollback } from "./rollbackEnding";
-import { refuseIfUnclear } from "./rollbackRefusals";
+import { refuseIfUnclear, remarksOnRepeat } from "./rollbackRefusals";
 import { RollbackSwitches, unseenSwitches } from "./rollbackSwitches";
 
 /** The heading has the time of the deploy, so another time in a command would look like a mistake. */
@@ -54,7 +54,9 @@ export async function rollback(
   const shown = workOf({ selection, probes, deploys, isNamed }, options);
   const { rollback } = shown.plan;
   const switching = rollback ? switchingHosts(selection, surveyed) : [];
-  const heading = [describeRollback(shown.plan, isNamed) ?? [], describeStop(switching)].flat();
+  const aboutRun =
+    switching.length > 0 ? describeStop(switching) : remarksOnRepeat(selection, shown.plan);
+  const heading = [describeRollback(shown.plan, isNamed) ?? [], aboutRun].flat();
   for (const line of heading) process[options.json ? "stderr" : "stdout"].write(`${line}\n`);
 
   let work = shown;

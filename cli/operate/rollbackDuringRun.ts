@@ -41,12 +41,8 @@ export function afterSwitches(probes: Probes): Probes {
 }
 
 /** Returns the plan's sentence about the hosts that a run is switching, if there are any. */
-export const describeStop = (names: readonly string[]): string[] =>
-  names.length === 0
-    ? []
-    : [
-        `A run is under way. This stops it, and waits until it has finished with ${hostList(names, 6)}.`,
-      ];
+export const describeStop = (names: readonly string[]): string =>
+  `A run is under way. This stops it, and waits until it has finished with ${hostList(names, 6)}.`;
 
 interface Wait {
   /** Records the rollback on the voters, which stops the run, and returns whether all of them have it. */

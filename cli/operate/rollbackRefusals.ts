@@ -24,13 +24,13 @@ import { UsageError } from "../common/usageError";
 import { deploysIn } from "../control/fleetDeploys";
 import { type HostSelection, type Probes } from "../control/hostSelection";
 import { type RollbackOptions } from "../control/options";
+import { type RollbackPlan } from "../control/rollbackSteps";
 import { stackFlagOf } from "../stack/flag";
 import { afterSwitches } from "./rollbackDuringRun";
 
-const REMARKS = [
-  "A run that is under way goes on. To stop it, press Ctrl-C in its terminal, or cancel its CI job.",
-  "If your checkout is out of date, pull first.",
-];
+const RUN_GOES_ON =
+  "A run that is under way goes on. To stop it, press Ctrl-C in its terminal, or cancel its CI job.";
+const REMARKS = [RUN_GOES_ON, "If your checkout is out of date, pull first."];
 
 /** @throws UsageError */
 export function refuseIfUnclear(
@@ -69,6 +69,14 @@ export function refuseIfUnclear(
     ...renderNext([step], asText(width)),
   ];
   throw new UsageError(lines.join("\n"));
+}
+
+/** The repeat of a rollback is never refused. Its operator may mean a newer pin, though, and is told that it is not stopped. */
+export function remarksOnRepeat({ settings }: HostSelection, plan: RollbackPlan): string[] {
+  const pin = settings.source?.commit;
+  if (!plan.isRepeated || !pin || wasDeployed(plan.deploys, pin)) return [];
+  const text = `This only repeats that rollback. The stack pins ${pin.slice(0, 7)}, which is not deployed on any host that answers. ${RUN_GOES_ON}`;
+  return wrap(text, tableWidth(), "", "");
 }
 
 /** Returns whether a run is trying code on a host that no deploy has brought anywhere yet. */

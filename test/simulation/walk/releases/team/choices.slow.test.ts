@@ -74,6 +74,9 @@ describe("a rollback before any host has the commit lets the run go on", () =>
 
 it.each([
   "deploy idle and roll back before the soak",
+  "w1 rests; deploy good and stop; roll back with a run; deploy idle and roll back before the soak",
+  "w1 rests; deploy good and stop; roll back with a run; merge good and roll back before the soak",
+  "rent w4; w3 never starts; deploy idle and roll back after the soak",
   "deploy good and roll back during the second switch; w2 loses SSH; a colleague rolls back; w2 is terminated; run the printed rollback",
   "w2 rests; the queue fills; deploy good on w3,h2; move the leader to h2; a colleague rolls back; w2 finishes; up",
 ])("finds no fault in: %s", async (sequence) => void (await expectSoundSequence(sequence)));

@@ -124,6 +124,7 @@ export class Operator {
     const { fleet, oracle, project } = this;
     const [judgeRun, deployed] = [oracle.watch(words), oracle.wishes.wanted];
     let stopped: { readonly pin: Version | undefined } | undefined;
+    let repinned: string | undefined;
     const rollBack = async (switching: string | undefined): Promise<void> => {
       const { pin } = project;
       const hasArrived = oracle.noteRunSoFar(pin, switching);
@@ -134,9 +135,12 @@ export class Operator {
       const hasActed = hasArrived || oracle.wishes.changes > changes;
       if (code !== 2 && hasActed) stopped = { pin: isElsewhere ? undefined : project.pin };
       if (isElsewhere) project.pin = pin;
+      else if (project.pin.commit !== pin.commit) repinned = project.pin.commit;
     };
     const { result, begun } = await duringRun(fleet, moment, rollBack, () => this.run(words));
-    this.check(stopped ? oracle.judgeStoppedRun(result, stopped.pin, begun) : judgeRun(result));
+    this.check(
+      stopped ? oracle.judgeStoppedRun(result, stopped.pin, begun) : judgeRun(result, repinned),
+    );
     this.forMac = undefined;
     // A host whose switch the run had set off already needs the rollback again.
     const isLate = (host: string) =>

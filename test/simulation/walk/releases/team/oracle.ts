@@ -9,6 +9,7 @@
  * 5. What a screen says of a host's drain and switch is what that host does.
  * Besides, the pin is what was deployed last, and exit code 0 means that the wish is met, or the missing command printed.
  * A rollback changes nothing if the pinned commit has got nowhere. One during a run stops it, and keeps its own pin.
+ * The repeat of an earlier rollback stops no run, but keeps its pin too.
  */
 
 import { type TeamFleet, type Version } from "./fleet";
@@ -44,8 +45,11 @@ export class Oracle {
     this.seen = this.versions();
   }
 
-  /** Call this before a command, and the returned function after it. */
-  watch(words: Words): (ended: Ended) => string[] {
+  /**
+   * Call this before a command, and the returned function after it. That also gets the commit which the repeat of an
+   * earlier rollback has pinned during the command's run, if there is one.
+   */
+  watch(words: Words): (ended: Ended, repinned?: string) => string[] {
     const { fleet, wishes, promises, project } = this;
     const [pin, before, changes] = [project.pin, this.versions(), wishes.changes];
     const [verb, name = "--"] = words;
@@ -53,7 +57,7 @@ export class Oracle {
     const isRollback = verb === "rollback" && !named;
     const included = fleet.names.filter((host) => (named ? host === named : includes(words, host)));
     const judgeChoice = isRollback ? this.pins.watch(words, pin) : undefined;
-    return (ended) => {
+    return (ended, repinned) => {
       const wrongChoice = judgeChoice?.(ended, this.hasChanged(pin, before));
       if (ended.code === 2)
         return wrongChoice ?? ["a command is refused as wrong usage: see its error"];
@@ -61,7 +65,7 @@ export class Oracle {
       const faults = [...this.judgeJobs(), ...(isRollback ? this.afterRollback(pin, before) : [])];
       faults.unshift(...(wrongChoice ?? []));
       faults.push(...ended.runs.flatMap((run) => this.follow(run)));
-      if (!isRollback) faults.push(...this.afterOthers(words, pin, before, ended));
+      if (!isRollback) faults.push(...this.afterOthers(words, pin, before, ended, repinned));
       if (wishes.changes > changes) promises.forget();
       const hasActed = verb !== "deploy" || ended.runs.length > 0;
       const reached = hasActed ? included.filter((host) => fleet.isReachable(host)) : [];
@@ -74,7 +78,7 @@ export class Oracle {
       );
       for (const [host, statement] of hasActed ? statementsIn(ended.text, switched) : [])
         promises.hear(host, statement);
-      const unmet = ended.code === 0 ? reached.filter((host) => !this.isMet(words, host)) : [];
+      const unmet = ended.code === 0 ? reached.filter((host) => !this.isMet(words, pin, host)) : [];
       // No screen may name the Mac's command before the other voters have the release.
       const isDue = (host: string) => host !== MAC || verb !== "up" || !unmet.includes("h3");
       const unsaid = unmet.filter((host) => isDue(host) && !this.isProvidedFor(host, ended));
@@ -217,7 +221,13 @@ export class Oracle {
     return wishes.hasSameCode(voter, target) ? [] : ["promise 1, a voter has not gone back"];
   }
 
-  private afterOthers(words: Words, old: Version, before: Versions, ended: Ended): string[] {
+  private afterOthers(
+    words: Words,
+    old: Version,
+    before: Versions,
+    ended: Ended,
+    repinned?: string,
+  ): string[] {
     const { fleet, project } = this;
     const [verb, ref = ""] = words;
     const commit = (verb === "deploy" ? fleet.commits.find(ref) : undefined) ?? old.commit;
@@ -233,11 +243,16 @@ export class Oracle {
     const isPromised = pinned === commit && promisesSwitch(ended.text);
     if (hasArrived || (isPromised && attempts.length > 0))
       this.wishes.deployed(asked, [fleet.versionOn("h2"), fleet.versionOn("h3")]);
-    const right = hasArrived ? [commit] : isRejected ? [old.commit] : [commit, old.commit];
+    const usual = hasArrived ? [commit] : isRejected ? [old.commit] : [commit, old.commit];
+    const right = repinned === undefined ? usual : [repinned];
     if (!right.includes(pinned))
       return [wrongPin(isRejected ? "a rejection" : "a deploy", pinned, right[0] ?? "")];
     const hasFailed = isRejected || attempts.some(({ outcome }) => outcome === "failed");
     const ships = ([first, second = ""]: Words) => first === "deploy" && commit.startsWith(second);
+    if (repinned !== undefined && hasArrived)
+      return verb === "up" || commandsIn(ended.text).some(ships)
+        ? []
+        : ["a deploy has lost its pin, and no command restores that"];
     const isBlocked = fleet.names.some((one) => includes(words, one) && !fleet.isReachable(one));
     return pinned === commit || hasFailed || isBlocked || commandsIn(ended.text).some(ships)
       ? []
@@ -246,12 +261,12 @@ export class Oracle {
         ];
   }
 
-  private isMet([verb, name = ""]: Words, host: string): boolean {
+  private isMet([verb, name = ""]: Words, pin: Version, host: string): boolean {
     const { fleet, wishes } = this;
     const runs = fleet.versionOn(host);
-    if (verb === "up") return wishes.isSame(runs, this.project.pin);
+    if (verb === "up") return wishes.isSame(runs, pin);
     if (verb === "deploy")
-      return wishes.isSame(runs, { ...this.project.pin, commit: fleet.commits.find(name) ?? "" });
+      return wishes.isSame(runs, { ...pin, commit: fleet.commits.find(name) ?? "" });
     // A rollback only has to take hosts off what is withdrawn, and the Mac gets the folder that it was given.
     return verb === "install" || name === host || !runs || !wishes.isWithdrawn(runs);
   }

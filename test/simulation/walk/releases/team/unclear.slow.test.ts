@@ -95,6 +95,34 @@ describe("a rollback", () => {
     expect(inOneLine(await run("rollback --yes"))).toMatch(/The rollback of .* to commit 1aaaaaa/);
   });
 
+  describe("that is repeated at the start of the next deploy", () => {
+    let [repeat, deploy] = [{} as Ended, {} as Ended];
+
+    beforeEach(async () => {
+      const { fleet } = operator;
+      await run("rollback --yes --write");
+      const moment = MOMENTS.find(({ label }) => label === "before the soak");
+      const rollBack = async () => (repeat = await runMeanwhile(["rollback", "--yes", "--write"]));
+      const ship = () => run(`deploy ${fleet.push("good")} --yes`);
+      deploy = (await duringRun(fleet, moment!, rollBack, ship)).result;
+    });
+
+    it("keeps its pin, and both screens say what has become of the deploy", () => {
+      expect([pinned(), ...runs("h2", "w1")]).toEqual([1, 3, 3]);
+      expect(inOneLine(repeat)).toMatch(/only repeats.* pins 3aaaaaa.*under way goes on.*Ctrl-C/);
+      expect(inOneLine(deploy)).toContain("was changed during the run, and pins 1aaaaaa now");
+      expect(inOneLine(deploy)).not.toContain("Commit and push");
+    });
+
+    it.each([
+      ["keeps the deploy", 0, 3],
+      ["takes the deploy back", 1, 1],
+    ])("is followed by a command that %s", async (_, index, commit) => {
+      await run(`${commandsOf(deploy)[index]} --yes`.replace(/ --yes(?=.* --yes)/, ""));
+      expect([pinned(), ...runs("h2", "w1")]).toEqual([commit, commit, commit]);
+    });
+  });
+
   it("takes back only the soak from a checkout that pins a third commit", async () => {
     const ended = await inSoak("good", async () => {
       const { pin } = operator.project;
