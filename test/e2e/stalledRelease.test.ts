@@ -66,10 +66,27 @@ onLab("a commit with a fault that ends no process", () => {
   const running = () =>
     Promise.all([MAC, WORKER].map((host) => fleet.on(host, "git -C ringrift log -1 --format=%s")));
 
-  /** Fills the queue with jobs that end at once, and waits until the leader's own log shows more served claims. */
+  /** Fills the queue with jobs that end at once, and waits for claims. */
   async function claimsAreServed(): Promise<void> {
     const add = `curl -sf -o /dev/null 127.0.0.1:8770/work/add -d '{"work_type": "tournament"}'`;
     await fleet.on(MAC, `for i in $(seq 100); do ${add}; done; true`);
+    await moreClaims();
+  }
+
+  /** Empties the queue, and waits for claims. A run expects no further claim from a worker whose last one got a job. */
+  async function workerAsksInVain(): Promise<void> {
+    for (;;) {
+      const status = await fleet.on(MAC, "curl -sf 127.0.0.1:8770/work/status");
+      const { pending } = JSON.parse(status) as { pending: { work_id: string }[] };
+      if (pending.length === 0) return moreClaims();
+      const cancel = ({ work_id }: { work_id: string }) =>
+        `curl -sf 127.0.0.1:8770/work/cancel -d '${JSON.stringify({ work_id })}'`;
+      await fleet.on(MAC, pending.map(cancel).join("; "));
+    }
+  }
+
+  /** Waits until the leader's own log shows more served claims. */
+  async function moreClaims(): Promise<void> {
     const served = async () =>
       Number(
         await fleet.on(MAC, "cat ringrift/ai-service/logs/*.log | grep 'work/claim.* 200' | wc -l"),
@@ -162,6 +179,7 @@ onLab("a commit with a fault that ends no process", () => {
   });
 
   it("ends red if the leader refuses every claim, and the printed command leads back", async () => {
+    await workerAsksInVain();
     const said = await deploy("Refusing", REFUSES);
     expect(said).toMatch(/^1: .*Fleet: red .*has refused every claim/);
     expect(await run("status --strict")).toMatch(/^1: .*h1 refuses every claim.*fallback queue/);
