@@ -26,7 +26,10 @@ export function connectorServer(
     control.on("close", () => {
       connectors.unregister(connection);
       // A connector that shuts down still finishes its requests.
-      if (!isLeaving) connection.end();
+      if (isLeaving) return;
+      // Node emits this event while nghttp2 still has the stream. Resetting another stream now would make it queue empty
+      // frames for this one until the memory is full.
+      setImmediate(() => connection.end());
     });
   });
   server.prependListener("connection", (socket: { destroy(): void }) => {
