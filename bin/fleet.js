@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+if (["preview", "up", "deploy"].includes(process.argv[2])) require("./runtime/lateOptimizer.js");
 // These wait beside Pulumi until it has ended.
 if (["preview", "up"].includes(process.argv[2])) require("./runtime/smallHeap.js");
 require("./runtime/directLoopback.js");

@@ -4,6 +4,7 @@
  */
 const path = require("node:path");
 require("./runtime/directLoopback.js");
+require("./runtime/lateOptimizer.js");
 const { attachDebuggerLate } = require("./runtime/lateDebugger.js");
 const { loadSdkLate } = require("./runtime/lateModules.js");
 const { skipRecords } = require("./runtime/sdkRecords.js");

@@ -6,6 +6,7 @@ const { createHash } = require("node:crypto");
 const fs = require("node:fs");
 const path = require("node:path");
 require("./directLoopback.js");
+require("./lateOptimizer.js");
 const { cacheFolder } = require("./cacheFolder.js");
 const { attachDebuggerLate } = require("./lateDebugger.js");
 const { loadLate, loadSdkLate } = require("./lateModules.js");
