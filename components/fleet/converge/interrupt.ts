@@ -1,6 +1,6 @@
 /**
  * Ends the program after Ctrl-C. The engine cancels the language host, which sends SIGINT to the program at once, and
- * kills it 5 s later.
+ * kills it 5 s later. The engine sends another SIGINT when it closes the language host, often within a millisecond.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -14,11 +14,16 @@ const FINAL_LOG_MS = 2000;
 /** Handles SIGINT from now on. An inline program's process is not ours to end, and mocks have no engine. */
 export function endOnInterrupt(): void {
   if (isInline() || !pulumi.runtime.hasEngine()) return;
-  if (!process.listeners("SIGINT").includes(interrupted)) process.once("SIGINT", interrupted);
+  if (!process.listeners("SIGINT").includes(interrupted)) process.on("SIGINT", interrupted);
 }
 
+let isEnding = false;
+
+/** Stays installed until the end. Otherwise the second signal would kill the program before it has reported the first. */
 function interrupted(): void {
-  const end = (): void => void process.kill(process.pid, "SIGINT");
+  if (isEnding) return;
+  isEnding = true;
+  const end = (): void => void process.off("SIGINT", interrupted).kill(process.pid, "SIGINT");
   setTimeout(end, FINAL_LOG_MS);
   runProgress.interrupt();
   void (stepsIfAny()?.interrupt() ?? Promise.resolve()).then(end, end);
