@@ -61,6 +61,7 @@ describe("from the leader", () => {
     for (const name of [MODEL, odd, "models/canonical_x.backup.pth", "models/candidate_x.pth"])
       l.write(name, "first");
     w.write("models/canonical_old.pth", "only here");
+    await l.hasLed(1);
     w.follow(MODELS);
     w.start();
     await Promise.all([w.gets(MODEL, "first"), w.gets(odd, "first")]);

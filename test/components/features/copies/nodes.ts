@@ -181,6 +181,12 @@ print(json.dumps(copy_status.fact(sys.argv[2])))`;
     return (await this.forwarder.events()).filter(({ what }) => what === "transfer").length;
   }
 
+  /** Resolves once the forwarder has saved this term. Files that are copied before that belong to the earlier term. */
+  async hasLed(term: number): Promise<void> {
+    const file = join(this.folder, "state/led.json");
+    await eventually(() => Number(fs.readFileSync(file, "utf8")) === term || undefined);
+  }
+
   /** Holds the lock of a daemon that runs as the leader, which confirms the assignment. */
   lead(): ChildProcess {
     const program = `import fcntl, os, sys

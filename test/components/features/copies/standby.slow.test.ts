@@ -38,11 +38,6 @@ const refuses = (node: Node, reason: string) =>
     return true;
   }, PAUSE);
 
-const hasLed = (node: Node, term: number) =>
-  eventually(
-    async () => json(join(node.folder, "state/led.json")) === (term as never) || undefined,
-  );
-
 it("keeps the good copy of a leader that is damaged and then emptied, and restores it once", async () => {
   const nodes = await startNodes("l", "s");
   const { l, s } = nodes.all;
@@ -97,7 +92,7 @@ it("keeps the good copy of a leader that is damaged and then emptied, and restor
 it("takes a last copy from a leader that no run has told, and brings the data back", async () => {
   const nodes = await startNodes("l", "n");
   const { l, n } = nodes.all;
-  await hasLed(l, 1);
+  await l.hasLed(1);
   await end(nodes.daemon);
   // It writes its last rating when its forwarder makes it step down.
   const writer = `import signal, sys, time
