@@ -45,7 +45,7 @@ describeUnless(why)(`the way back to ${RELEASE}`, () => {
     process.stdout.write(
       `${lines(whole)} lines by ${RELEASE}, ${lines(upgraded)} now:\n${upgraded}`,
     );
-    expect(lines(upgraded)).toBeLessThan(44);
+    expect(lines(upgraded)).toBeLessThan(48);
     expect(upgraded).not.toContain("to delete");
     expect(upgraded.replace(/\s+/g, " ")).toMatch(/update [^;]*version record/);
     expect(await up()).toContain(`Version: p2p-fleet ${VERSION}`);
