@@ -195,13 +195,14 @@ onLab("a Mac that leads", () => {
     const install = (password = "sesame") => run(`install ${MAC}`, `${password}\n`);
     const ship = (id: string) =>
       fleet.configure("p2p:source", { repository: REPOSITORY, commit: id });
+    // After each restart of its daemon, its peers need a moment to hear from it.
+    const isHeard = async () => /heard by .* disk \d+ % full/.test(await run("status"));
+    expect(await until(isHeard, 120_000, 3000)).toBe(true);
     ship(commit("Third"));
     expect(await up()).toMatch(/Fleet: yellow.*Next: .*npx fleet install h1/);
     expect(await install("wrong")).toMatch(/^1: .*sudo has refused/);
     expect(await head()).toBe("First");
     expect(await install()).toMatch(/^0: .*its daemon is healthy/);
-    // Its peers need a moment to hear from the restarted daemon.
-    const isHeard = async () => /heard by .* disk \d+ % full/.test(await run("status"));
     expect(await until(isHeard, 120_000, 3000)).toBe(true);
     ship(commit("Bad", "import os; os.pipe2"));
     await up();
