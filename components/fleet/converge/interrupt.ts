@@ -1,6 +1,6 @@
 /**
  * Ends the program after Ctrl-C. The engine cancels the language host, which sends SIGINT to the program at once, and
- * kills it 5 s later. The engine sends another SIGINT when it closes the language host, often within a millisecond.
+ * kills it 5 s later. The engine sends another SIGINT when it closes the language host.
  */
 
 import * as pulumi from "@pulumi/pulumi";
