@@ -119,7 +119,7 @@ function straySetting({ file, path, message, hint }: Finding): Check {
 
 function missingSecret(text: string, values: SettingTexts, stack: string): Check {
   const named = SECRETS.filter((secret) => text.includes(`p2p:${secret}`));
-  const { create } = needsOf(values, false);
+  const { create } = needsOf(values);
   const isRandom = named.some((name) => create.includes(name));
   const set = `pulumi config set --secret p2p:${named[0] ?? "fleetSecret"}`;
   return failed("secrets", text, `${isRandom ? "npx fleet secrets" : set} --stack ${stack}`);

@@ -33,7 +33,7 @@ export function initCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "No host is contacted. With --tailnet or --zone, the programs' newest versions are pinned, as by fleet pin. Existing files are never changed, except that --takeover sets three settings in the stack's file, and .npmrc gets the line that npm 12 needs to install p2p-fleet from Git. Only if p2p-fleet is installed without the Pulumi SDK beside it, as with pnpm, the package manager is run to add that.",
+        "No host is contacted. With --tailnet or --zone, the programs' newest versions are pinned, as by fleet pin. Existing files are never changed, except that --takeover sets its settings in the stack's file, and .npmrc gets the line that npm 12 needs to install p2p-fleet from Git. Only if p2p-fleet is installed without the Pulumi SDK beside it, as with pnpm, the package manager is run to add that.",
         "In a clone of p2p-fleet's repository, Pulumi.prod.yaml gets the settings that it lacks, but only if Pulumi's backend has no such stack yet.",
         "Beside an existing stack, a new one is a fleet of its own, with its own inventory.",
         "Three of the hosts become voters, or one if there are fewer.",

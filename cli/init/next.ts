@@ -37,7 +37,7 @@ export function nextCommands({
   return [folder === "" ? first : `cd ${shellWord(folder)} && ${first}`, ...others];
 }
 
-/** Returns the command that creates the stack with its random secrets. It then starts at `p2p:identity: required`. */
+/** Returns the command that creates the stack with its random secrets. */
 export function secretsCommandLine(stack: string): string {
   return `npx fleet secrets --create-stack --stack ${stack}`;
 }

@@ -32,7 +32,7 @@ import {
 import { mainFile, projectFiles } from "./project";
 import { newProjectName } from "./projectName";
 import { describeHosts, type InitResult, renderResult } from "./report";
-import { describePreset, presetFor } from "./ringrift";
+import { describePreset } from "./ringrift";
 import { findSource } from "./source";
 import { writeTakeoverSettings } from "./takeover";
 import { workflowFor } from "./workflow";
@@ -76,7 +76,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const sdk = sdkVersionOf(ROOT);
   const dependency = specOf(before, PACKAGE) ?? dependencyFor(installation(), folder);
   const mayBeRunning = options.takeover ?? existsSync(join(folder, inventoryFile));
-  const ringrift = presetFor(mayBeRunning);
+  const ringrift = mayBeRunning ? undefined : true;
   const project = projectFiles({
     name: newProjectName(folder, stack),
     stack,
@@ -109,7 +109,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const missing = isClone ? undefined : completePackages(folder, dependency, sdk, options);
   const notInCi = isClone ? undefined : whyNotInCi(dependency, folder);
   const hasNewStack = written.includes(stackFile);
-  const setsPreset = completesFile ? added.includes("ringrift") : hasNewStack;
+  const setsPreset = completesFile && ringrift ? added.includes("ringrift") : hasNewStack;
   const settings = options.takeover ? writeTakeoverSettings(stackPath) : [];
   if (options.takeover && !hasNewStack) written.push(stackFile);
   const takeover = options.takeover ? "begun" : mayBeRunning && hasNewStack ? "offered" : undefined;
@@ -151,7 +151,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const notes = [
     ...(fleet.fleetId === undefined ? [] : [OWN_FLEET]),
     ...(written.includes(inventoryFile) ? about : []),
-    ...(setsPreset ? describePreset(ringrift) : []),
+    ...(setsPreset ? [describePreset(ringrift === true)] : []),
     ...(takeover === "offered" ? [MAY_BE_RUNNING] : settings),
   ];
   process.stdout.write(renderResult(result, notes));

@@ -1,20 +1,14 @@
 /** Creates a stack's settings file: first what is set, then the most common other settings as comments. */
 
-import { DAEMON_PATHS } from "../../components/ringrift/daemon";
 import { toYaml } from "../../hosts/yamlText";
 import { DEFAULT_INVENTORY } from "../common/inventoryFile";
 
 const MEANINGS = {
   fleetId: "Keeps this fleet's hosts, tags and DNS names apart from those of your other stacks.",
   source: "The code that every host runs. `npx fleet deploy` changes the commit.",
-  ringrift: "RingRift's defaults: its training loop, and copies of games and models between hosts.",
+  ringrift: "Runs RingRift's training loop on the leader.",
   cloudflare: "Gives every host a tunnel, and a DNS name in this zone.",
   mirror: "Hosts download tailscale and cloudflared from here.",
-  onboarding: "`up` restarts the leader when you add a host, so that the host gets training jobs.",
-  voterRestarts: "Voters restart together while a majority plus one answers.",
-  busyWorkers: "A busy worker finishes its job, and then takes a new release by itself.",
-  observer: "Hosts record where a program stalls and what takes the memory, for `npx fleet why`.",
-  daemonPaths: "A commit that changes none of these paths restarts no daemon.",
 };
 
 const OPTIONAL = `  # To set one of these, remove its comment sign. The values are the defaults.
@@ -49,17 +43,8 @@ export type GivenSettings = Readonly<Partial<Record<keyof typeof MEANINGS, unkno
 export function newStackSettings(
   given: GivenSettings,
 ): { name: string; value: unknown; text: string }[] {
-  // These are not the defaults, because they would change what existing stacks do.
-  const chosen: Readonly<Record<string, unknown>> = {
-    ...given,
-    daemonPaths: DAEMON_PATHS,
-    onboarding: "automatic",
-    voterRestarts: "groups",
-    busyWorkers: "drain",
-    observer: true,
-  };
   return Object.entries(MEANINGS).flatMap(([name, meaning]) => {
-    const value = chosen[name];
+    const value = given[name as keyof GivenSettings];
     return value ? [{ name, value, text: `  # ${meaning}\n${renderSetting(name, value)}\n` }] : [];
   });
 }

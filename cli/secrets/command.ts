@@ -14,7 +14,7 @@ export function secretsCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "A stack that has never run gets p2p:identitySecret, and its path forwarders are turned on. On a terminal, you are also asked for the credentials of Tailscale and Cloudflare that it needs and lacks. Any other stack gets only the secrets that its settings require.",
+        "The forwarders need p2p:identitySecret, unless p2p:paths.enabled is false. If the hosts have certificates from one that has gone, you are told to restore it. For a stack that has never run, a terminal also asks for the credentials of Tailscale and Cloudflare that it needs and lacks.",
         "A secret is never replaced or printed, and reaches Pulumi on standard input.",
         "Exit codes: 0 the stack has its random secrets, 2 wrong usage, or an error of Pulumi.",
         "Example: fleet secrets --create-stack",

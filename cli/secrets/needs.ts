@@ -10,17 +10,13 @@ export interface SecretNeeds {
   readonly create: readonly SecretName[];
   /** The stack has these already. */
   readonly keep: readonly SecretName[];
-  /** True to set `p2p:paths.enabled`, without which the identity would have no effect. */
-  readonly turnsOnPaths: boolean;
 }
 
 /**
  * Returns the secrets to create and to keep.
  * @param values the stack's settings, by name without `p2p:`
- * @param isNew true if the stack has no resources. In a running fleet, forwarders restart every daemon, so they are its
- * team's decision.
  */
-export function needsOf(values: ReadonlyMap<string, string>, isNew: boolean): SecretNeeds {
+export function needsOf(values: ReadonlyMap<string, string>): SecretNeeds {
   const keep = RANDOM.filter((name) => values.has(name));
   const read = (added: readonly SecretName[]) =>
     readSettings({ names: [...values.keys(), ...added], get: (name) => values.get(name) });
@@ -32,22 +28,12 @@ export function needsOf(values: ReadonlyMap<string, string>, isNew: boolean): Se
     faults([]).some((fault) => !faults([name]).includes(fault));
   const { settings } = read([]);
   // Such a stack takes its secrets from the one with the voters.
-  if (settings.shard?.voters) return { create: [], keep, turnsOnPaths: false };
+  if (settings.shard?.voters) return { create: [], keep };
 
-  const paths = pathsEnabled(values.get("paths"));
-  const startsIdentity =
-    isNew && !values.has("fleetSecret") && settings.identity !== "off" && paths !== "false";
   const create = RANDOM.filter(
     (name) =>
-      !values.has(name) && (isRequired(name) || (name === "identitySecret" && startsIdentity)),
+      !values.has(name) &&
+      (isRequired(name) || (name === "identitySecret" && settings.lacksIdentitySecret)),
   );
-  return { create, keep, turnsOnPaths: startsIdentity && read(create).settings.paths === null };
-}
-
-function pathsEnabled(text = "{}"): string {
-  try {
-    return String((JSON.parse(text) as { enabled?: unknown }).enabled);
-  } catch {
-    return "auto";
-  }
+  return { create, keep };
 }

@@ -1,8 +1,10 @@
-/** Creates the stack if asked to, and sets its missing random secrets. A new stack also gets forwarders and API credentials. */
+/** Creates the stack if asked to, and sets its missing random secrets. A new stack also gets API credentials. */
 
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import * as z from "zod";
+import { hasCertificates, previousRun } from "../../components/fleet/run/previousRun";
+import { missingIdentitySecret } from "../../components/fleet/settings/identitySecret";
 import { settingsOutsideConfig } from "../../components/fleet/settings/outsideConfig";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { formatFinding } from "../../hosts/finding";
@@ -11,8 +13,10 @@ import { printJson } from "../common/terminal";
 import { UsageError } from "../common/usageError";
 import { stackForPulumi } from "../stack/choice";
 import { hasEnvironment, readOwnFiles, requireEnvironment } from "../stack/files";
+import { recordedOutputs } from "../stack/fleetOutputs";
 import { findStack, namesakesOf } from "../stack/name";
 import { parsePulumi } from "../stack/pulumi";
+import { exportStateWith } from "../stack/state";
 import { missingCredentials } from "./credentials";
 import { needsOf } from "./needs";
 import { PulumiSession } from "./session";
@@ -64,19 +68,13 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
   const { values, keys } = isKnown
     ? await settingsOf(pulumi, stack)
     : { values: inFile, keys: Object.keys(parseYaml(file, text)["config"] ?? {}) };
-  const { create, keep, turnsOnPaths } = needsOf(values, !found?.resourceCount);
+  const { create, keep } = needsOf(values);
+  const startsIdentity = create.includes("identitySecret");
+  if (startsIdentity && found?.resourceCount) await refuseSecondIdentity(pulumi, stack);
   for (const name of create) {
     const secret = randomBytes(32).toString("hex");
     await change(`p2p:${name}`, ["config", "set", "--secret", `p2p:${name}`], secret);
   }
-  if (turnsOnPaths)
-    await change("p2p:paths.enabled: true", [
-      "config",
-      "set",
-      "--path",
-      "p2p:paths.enabled",
-      "true",
-    ]);
   for (const name of keep) say("kept", `p2p:${name}`);
   // A stack that has run has its way to log in.
   const credentials = found?.resourceCount ? [] : missingCredentials(keys, process.env);
@@ -94,11 +92,18 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
       created: create,
       kept: keep,
       missingCredentials: credentials.map(({ key }) => key),
-      pathsEnabled: turnsOnPaths,
+      pathsEnabled: startsIdentity,
       dryRun: options.dryRun === true,
     });
   else if (create.length + keep.length === 0)
     process.stdout.write("the stack's settings need no random secret\n");
+}
+
+/** @throws UsageError if hosts have certificates from a secret that has gone, because a new one would cut them off */
+async function refuseSecondIdentity(pulumi: PulumiSession, stack: string): Promise<void> {
+  const state = await exportStateWith((...words) => pulumi.run(words), "--stack", stack);
+  if ([...recordedOutputs(state).values()].map(previousRun).some(hasCertificates))
+    throw new UsageError(missingIdentitySecret(stack, true));
 }
 
 /**

@@ -35,6 +35,8 @@ export class PulumiSession {
       encoding: "utf8",
       env,
       input,
+      // The state of a large fleet is longer than the default allows.
+      maxBuffer: Infinity,
     });
     if (error) throw new UsageError(`cannot run ${command}: ${error.message}`);
     if (status === 0) return stdout;

@@ -211,8 +211,8 @@ function sourceOf({ values, unopened }: Pick<StackFiles, "values" | "unopened">)
 export function withAssumedSecrets(values: StackFiles["values"]): string[] {
   const get = (name: string): string | undefined => values.get(name);
   const faultsWith = (names: readonly string[]): number => {
-    const { mistakes, missing } = readSettings({ names, get });
-    return mistakes.length + missing.length;
+    const { settings, mistakes, missing } = readSettings({ names, get });
+    return mistakes.length + missing.length + (settings.lacksIdentitySecret ? 1 : 0);
   };
   const names = [...values.keys()];
   // The identity first, because it makes p2p:fleetSecret unnecessary.

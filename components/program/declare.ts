@@ -32,6 +32,7 @@ import { PartialRun } from "../fleet/run/leftOut";
 import { planOutputs } from "../fleet/run/outputs";
 import { previousRun } from "../fleet/run/previousRun";
 import { shardPlanOf } from "../fleet/run/shard/parts";
+import { withoutForwarders } from "../fleet/settings/identitySecret";
 import { assignLeader } from "../fleet/state/leader";
 import { type Connector } from "../host/connector";
 import { MAC } from "../host/machine";
@@ -135,12 +136,13 @@ function startOf(
   { stack, settings, encrypted, votersStack, read }: Sources,
   lastOutputs: Readonly<Record<string, unknown>>,
 ): RunStart {
-  const given = readConfig({
+  const wanted = readConfig({
     names: [...settings.keys()],
     get: (name) => settings.get(name),
     isEncrypted: (name) => encrypted.includes(name),
     directory: ".",
   });
+  const given = wanted.lacksIdentitySecret ? withoutForwarders(wanted) : wanted;
   const origin = { ...given.origin, inventoryText: read(given.inventory) };
   // Only the state knows the mode of a fleet with both secrets and no setting. Most such fleets are migrating.
   const isMigrating = given.fleetSecret && given.identitySecret && !("hosts" in lastOutputs);

@@ -19,6 +19,9 @@ export interface Registered {
 
 export type Answer = (name: string, inputs: Record<string, unknown>) => Record<string, unknown>;
 
+/** Every stack with forwarders needs `p2p:identitySecret`. */
+export const IDENTITY_SECRET = "i".repeat(40);
+
 const SECRET = "4dabf18193072939515e22adb298388d";
 
 /** Unwraps a secret; throws if the value was passed in plain text. */

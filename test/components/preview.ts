@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { convergeFleet } from "../../components/fleet/converge/converge";
 import { readConfig } from "../../components/fleet/resources/config";
 import { FEATURES } from "../../components/program/features";
-import { startStrictMocks } from "./mocks";
+import { IDENTITY_SECRET, startStrictMocks } from "./mocks";
 
 const INVENTORY = `hosts:
   h1: {ssh_host: 192.0.2.1, p2p_enabled: true, ringrift_path: /srv/r, status: ready}
@@ -22,7 +22,15 @@ export async function preview(
 ) {
   const inventory = join(folder, "hosts.yaml");
   writeFileSync(inventory, INVENTORY);
-  pulumi.runtime.setAllConfig({ "p2p:inventory": inventory, "p2p:probe": "off", ...settings });
+  pulumi.runtime.setAllConfig(
+    {
+      "p2p:inventory": inventory,
+      "p2p:probe": "off",
+      "p2p:identitySecret": IDENTITY_SECRET,
+      ...settings,
+    },
+    ["p2p:identitySecret"],
+  );
   const registered = await startStrictMocks(
     (_type, name, inputs) => ({ id: `${name}-id`, state: inputs }),
     true,

@@ -14,7 +14,7 @@ import { type Connector } from "../../components/host/connector";
 import { FEATURES } from "../../components/program/features";
 import { SimulatedHosts } from "../../lab/simulation/hosts";
 import { type Entry, entryOf } from "../../lab/simulation/inventory";
-import { type Registered, startStrictMocks } from "../components/mocks";
+import { IDENTITY_SECRET, type Registered, startStrictMocks } from "../components/mocks";
 
 export interface SimulatedRun {
   readonly recap: Recap;
@@ -23,6 +23,9 @@ export interface SimulatedRun {
   readonly said: string;
   readonly registered: readonly Registered[];
 }
+
+/** These settings are for a takeover, and for tests of a fleet without forwarders. */
+export const NO_FORWARDERS = { paths: { enabled: false }, identitySecret: undefined };
 
 export const sourceAt = (digit: number) => ({
   repository: "file:///repo",
@@ -40,7 +43,10 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
   /** The inventory's entries by name. */
   entries: Record<string, Entry>;
   leader = "h1";
-  /** The settings, whose `p2p:` may be left out. The secret ones are encrypted. */
+  /**
+   * The settings, whose `p2p:` may be left out. The secret ones are encrypted. The stack also has
+   * `p2p:identitySecret`, as after `fleet secrets`, unless that is given as undefined.
+   */
   settings: Record<string, unknown> = {};
   /** These other settings are encrypted too. */
   encrypted: readonly string[] = [];
@@ -116,10 +122,13 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
 
   /** Returns the settings as Pulumi passes them to the program. */
   settingTexts(): [string, string][] {
-    return Object.entries(this.settings).map(([key, value]) => [
-      key.includes(":") ? key : `p2p:${key}`,
-      typeof value === "string" ? value : JSON.stringify(value),
-    ]);
+    const all = Object.entries({ identitySecret: IDENTITY_SECRET, ...this.settings });
+    return all
+      .filter(([, value]) => value !== undefined)
+      .map(([key, value]) => [
+        key.includes(":") ? key : `p2p:${key}`,
+        typeof value === "string" ? value : JSON.stringify(value),
+      ]);
   }
 
   inventoryText(): string {

@@ -28,9 +28,13 @@ identityFeature.needs = [membershipFeature];
 
 /** Runs the feature with identities off. It holds a partial run that turns them off, which would cut off the other hosts. */
 function withoutIdentity({ config, previous: { identity }, partial }: RunStart): FeatureRun {
-  if (!identity || !partial.isPartial || config.state === "absent" || config.fromVoters) return {};
+  if (!identity || config.fromVoters) return {};
+  const outputs = () => Promise.resolve({ identity });
+  // A host that the uninstall misses keeps its certificate.
+  if (config.state === "absent") return { outputs };
+  if (!partial.isPartial) return {};
   return {
     register: (tasks) => Promise.resolve(partial.holdAll("p2p:identity is turned off", tasks)),
-    outputs: () => Promise.resolve({ identity }),
+    outputs,
   };
 }

@@ -11,15 +11,7 @@ export interface ModeConditions extends IdentityConditions {
 }
 
 export type ModeDecision =
-  | { readonly mode: IdentityMode; readonly note?: string; readonly warning?: string }
-  | { readonly error: string };
-
-const NO_SECRET =
-  "p2p:identitySecret is not set, so nodes have no identities: a copy of one host's disk can act as any node, " +
-  "also after that host is retired (see docs/security/identity.md)";
-
-const NO_PATHS =
-  "p2p:identitySecret has no effect without the path forwarders: set p2p:paths.enabled to true";
+  { readonly mode: IdentityMode; readonly note?: string } | { readonly error: string };
 
 const STILL_BOTH =
   "p2p:identity is both: p2p:fleetSecret is still on every host, and retiring a host does not revoke that; " +
@@ -27,15 +19,12 @@ const STILL_BOTH =
 
 export function decideMode(given: IdentityMode | null, conditions: ModeConditions): ModeDecision {
   const { hasIdentitySecret, hasFleetSecret, hasPaths, last, hasHosts } = conditions;
-  if (given === null && last !== undefined && !(hasIdentitySecret && hasPaths)) {
-    const missing = hasIdentitySecret ? "p2p:paths is off" : "p2p:identitySecret is gone";
+  if (!hasPaths) return { mode: "off" };
+  if (given === null && last !== undefined && !hasIdentitySecret)
     return {
-      error: `p2p:identity: the fleet runs at ${last}, but ${missing}; restore it, or set p2p:identity to off`,
+      error: `p2p:identity: the fleet runs at ${last}, but p2p:identitySecret is gone; restore it, or set p2p:identity to off`,
     };
-  }
-  if (!hasIdentitySecret) return { mode: "off", note: NO_SECRET };
-  if (given === "off") return { mode: "off" };
-  if (!hasPaths) return { mode: "off", warning: NO_PATHS };
+  if (!hasIdentitySecret || given === "off") return { mode: "off" };
   // Running hosts know only the fleet's secret until each has been changed.
   const unset = hasFleetSecret ? (last ?? (hasHosts ? "both" : "required")) : "required";
   const mode = given ?? unset;

@@ -7,14 +7,16 @@ import { type Connector } from "../../host/connector";
 import { withLockedMacs } from "../../host/sudoPassword";
 import { findingRemarks } from "../common/findings";
 import { guardNetwork } from "../network/resources";
+import { ConfigError } from "../resources/config";
 import { InventoryRunError, type Planned, withFailover } from "../resources/inventory";
 import { findPartialRun } from "../resources/partialRun";
 import { logFindings, warn } from "../resources/previewLog";
 import { type FleetConfig } from "../run/fleetConfig";
 import { type RunStart } from "../run/hooks";
 import { type PartialRun } from "../run/leftOut";
-import { type PreviousRun, previousRun } from "../run/previousRun";
+import { hasCertificates, type PreviousRun, previousRun } from "../run/previousRun";
 import { shardPlanOf } from "../run/shard/parts";
+import { missingIdentitySecret } from "../settings/identitySecret";
 import { strayNames } from "../settings/strayNames";
 
 /** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */
@@ -27,6 +29,10 @@ export async function beginRun(
     ...previousRun(baseConfig.scope.lastOutputs),
     ...baseConfig.fromVoters?.numbers,
   };
+  if (baseConfig.lacksIdentitySecret && baseConfig.state === "present") {
+    const stack = baseConfig.fromVoters?.stack ?? pulumi.getStack();
+    throw new ConfigError(missingIdentitySecret(stack, hasCertificates(previous)));
+  }
   const failover = previous.leader?.failover;
   const { text, inventory, plan: wanted } = withFailover(planned, baseConfig, failover);
   const plans = await plansOf(wanted, baseConfig, connector);

@@ -11,6 +11,7 @@ import {
 import { type FromVoters } from "../run/shard/shared";
 import { readShardSettings } from "../run/shard/sharedSettings";
 import { readSettings } from "../settings/fleetSettings";
+import { withoutForwarders } from "../settings/identitySecret";
 import { type SecretName, secretsInClear } from "../settings/secrets";
 import { isUnattended, withoutRisks } from "../settings/unattended";
 import { stackSource } from "./source";
@@ -40,8 +41,11 @@ export function readConfig(own = stackSource(), fromVoters?: FromVoters): FleetC
   for (const warning of secretsInClear(own.names, isEncrypted)) void pulumi.log.warn(warning);
   if (!fromVoters)
     for (const line of loginsInClear(read.settings.logins, isEncrypted)) void pulumi.log.warn(line);
+  const { lacksIdentitySecret, state } = read.settings;
+  const settings =
+    lacksIdentitySecret && state === "absent" ? withoutForwarders(read.settings) : read.settings;
   return {
-    ...(isUnattended() ? withoutRisks(read.settings) : read.settings),
+    ...(isUnattended() ? withoutRisks(settings) : settings),
     clusterToken: secret("clusterToken"),
     tailnetAuthKey: secret("tailnetAuthKey"),
     cloudflareSecret: secret("cloudflareSecret"),

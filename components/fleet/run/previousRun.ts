@@ -14,6 +14,7 @@ import { readState } from "../state/read";
 import { type TailnetState } from "../state/tailnet";
 import { type TunnelState } from "../state/tunnels";
 import { type VerdictsState } from "../state/verdicts";
+import { wasDeployed } from "./dropped";
 import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs";
 
 /**
@@ -90,6 +91,11 @@ export function previousRun(outputs: Outputs): PreviousRun {
     // Format 1 has no such output.
     stateFormat: stored.stateFormat === 2 || states.length === 0 ? 2 : 1,
   };
+}
+
+/** Returns whether the last run has left hosts with certificates. */
+export function hasCertificates({ identity, hosts }: PreviousRun): boolean {
+  return identity !== undefined && Object.values(hosts).some(wasDeployed);
 }
 
 function lastVoterOutputs(stored: Partial<PlainOutputs>): VoterOutputs | undefined {

@@ -1,6 +1,7 @@
 /** `p2p:daemonPaths` says which parts of the repository the daemon uses. */
 
 import * as z from "zod";
+import { DAEMON_PATHS } from "../../ringrift/daemon";
 import { orAbsent, text } from "./kinds";
 
 const PART = String.raw`(?!\.\.?(/|$))[^/*?\\\n]+`;
@@ -16,6 +17,6 @@ export const daemonPaths = z.preprocess(
   z
     .array(path, LIST)
     .refine(([first]) => !first?.startsWith("!"), LIST)
-    .default([])
+    .default([...DAEMON_PATHS])
     .readonly(),
 );

@@ -30,7 +30,8 @@ export interface SettingsSource {
 
 type Values = Readonly<z.output<typeof SETTINGS>>;
 
-export interface FleetSettings extends Omit<Values, "paths"> {
+export interface FleetSettings extends Omit<Values, "paths" | "onboarding"> {
+  readonly onboarding: NonNullable<Values["onboarding"]>;
   readonly rollout: RolloutSettings;
   /** This is null if nodes reach each other at their own addresses. */
   readonly paths: PathsSettings | null;
@@ -38,6 +39,8 @@ export interface FleetSettings extends Omit<Values, "paths"> {
   readonly logins?: readonly SettingLogin[];
   /** `p2p:identitySecret` is set, and `p2p:identity` is not off. */
   readonly hasIdentities?: true;
+  /** The forwarders are on, but have no secret. A run stops for that, unless it uninstalls. */
+  readonly lacksIdentitySecret?: true;
   /** `p2p:selfProvisioning.generation` while that is off. It still revokes the tailnet's start keys. */
   readonly startGeneration?: number;
   /** With `p2p:ringrift`: every value of `env`, `services` and `copies`, and where it comes from. */
@@ -57,6 +60,15 @@ export interface ReadSettings {
 /** Commands that run without the passphrase see this in place of an encrypted value. They download nothing. */
 const UNREADABLE = "[secret]";
 
+/**
+ * Without forwarders, nothing carries the preset's copies, and a restart of the leader for a new host loses the results
+ * of running jobs.
+ */
+const DEFAULTS_WITH_FORWARDERS: Readonly<Record<string, unknown>> = {
+  ringrift: { loop: false },
+  onboarding: "automatic",
+};
+
 const masked = (_: string, value: unknown): unknown =>
   typeof value === "string" ? maskLogins(encodeLogin(value)) : value;
 
@@ -69,10 +81,13 @@ export function readSettings(source: SettingsSource): ReadSettings {
     mistakes.push(program ? `${mistake}; to set it: npx fleet pin ${program}` : mistake);
   };
   const has = (secret: SecretName): boolean => source.names.includes(secret);
-  const given = (key: string): unknown => {
+  const written = (key: string): unknown => {
     const text = oneRun(key) ?? source.get(key);
     return text === UNREADABLE && ADDRESS_SETTINGS.includes(key) ? undefined : settingValue(text);
   };
+  const hasForwarders = SETTINGS.shape.paths.safeParse(written("paths")).data?.enabled !== false;
+  const given = (key: string): unknown =>
+    written(key) ?? (hasForwarders ? DEFAULTS_WITH_FORWARDERS[key] : undefined);
 
   const own = { env: given("env"), services: given("services"), copies: given("copies") };
   // A mistake in it is reported below, in the order of the settings.
@@ -88,12 +103,10 @@ export function readSettings(source: SettingsSource): ReadSettings {
       return [key, found === undefined ? one.parse(undefined) : found];
     }),
   ) as Values;
-  const hasNetwork =
-    values.relay !== null ||
-    [given("tailnet"), given("cloudflare")].some((value) => Object.keys(Object(value)).length > 0);
   const hasIdentities = has("identitySecret") && values.identity !== "off";
-  const hasSecret = has("fleetSecret") || hasIdentities;
-  const paths = activePaths(values.paths, { hasSecret, hasNetwork }, fail);
+  const paths = activePaths(values.paths, fail);
+  const lacksIdentitySecret = paths !== null && !hasIdentities && !has("fleetSecret");
+  const onboarding = values.onboarding ?? "manual";
   const rollout = resolveRollout(values.rollout, given("rollout"), values.healthSeconds, fail);
   const startGeneration = generationWhileOff(given("selfProvisioning"));
   mistakes.push(...unknownSettings(source.names, [...Object.keys(SETTINGS.shape), ...SECRETS]));
@@ -103,14 +116,16 @@ export function readSettings(source: SettingsSource): ReadSettings {
       ...separateLogins(values),
       cloudflare: tunnelsInFleet(values),
       paths,
+      onboarding,
       rollout,
+      ...(lacksIdentitySecret ? { lacksIdentitySecret } : {}),
       ...(hasIdentities ? { hasIdentities } : {}),
       ...(startGeneration && { startGeneration }),
       ...(preset ? { presetOrigins: origins.filter(({ path }) => !mistaken.has(path[0])) } : {}),
       ...(lacks === undefined ? {} : { presetLacks: lacks }),
     },
     mistakes,
-    missing: missingSecrets({ ...values, paths, rollout }, has),
+    missing: missingSecrets({ ...values, paths, onboarding, rollout }, has),
   };
 }
 

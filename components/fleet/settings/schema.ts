@@ -78,13 +78,13 @@ export const SETTINGS = z.object({
   maxParallel: count(8, 512).meta({
     description: "Workers that are restarted at the same time.",
   }),
-  voterRestarts: choice("serial", "groups").meta({
+  voterRestarts: choice("groups", "serial").meta({
     description:
-      "`groups`: voters restart together while a majority plus one answers, and every node keeps a relay.",
+      "`groups`: voters restart together while a majority plus one answers, and every node keeps a relay. `serial`: one at a time.",
   }),
-  busyWorkers: choice("defer", "drain").meta({
+  busyWorkers: choice("drain", "defer").meta({
     description:
-      "`drain`: a worker that trains or evaluates claims nothing new, and switches by itself after its job. An evaluation that a restart ends goes back to the queue.",
+      "`drain`: a worker that trains or evaluates claims nothing new, and switches by itself after its job. An evaluation that a restart ends goes back to the queue. `defer`: a worker that trains waits for a later run.",
   }),
   commandRunner: choice("program", "plugin").meta({
     description:
@@ -133,8 +133,7 @@ export const SETTINGS = z.object({
   }),
   daemonPaths: daemonPaths.meta({
     description:
-      "A commit that changes none of these paths restarts no daemon. A later entry with `!` leaves a path out.",
-    unset: "every commit restarts",
+      "A commit that changes none of these paths restarts no daemon. A later entry with `!` leaves a path out. With `[]`, every commit restarts.",
   }),
   packageIndex: packageIndex.meta({
     description:

@@ -5,10 +5,9 @@ export const SECRET_MEANINGS = {
   cloudflareSecret:
     "Secret from which the tunnels' secrets are derived; required with `cloudflare`.",
   discordWebhook: "Incoming webhook of the Discord channel that gets alerts.",
-  fleetSecret:
-    "Shared secret of the forwarders, unless `identity` is `required`. Setting it enables `paths` if the tailnet, tunnels or the relay are on.",
+  fleetSecret: "Shared secret of the forwarders, unless `identity` is `required`.",
   identitySecret:
-    "Secret from which every node's certificate is derived; it is never sent to a host. Like `fleetSecret`, setting it enables `paths`: [docs/security/identity.md](docs/security/identity.md).",
+    "Secret from which every node's certificate is derived; it is never sent to a host. `fleet secrets` makes it, and only a stack without forwarders needs none: [docs/security/identity.md](docs/security/identity.md).",
   joinAccess:
     "Cloudflare service token with which this stack's hosts join a fleet that another stack manages: [docs/reference/forwarders.md](docs/reference/forwarders.md).",
   proxyLogins:

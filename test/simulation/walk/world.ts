@@ -101,7 +101,6 @@ export class World {
   /** Adds a fleet without hosts. All fleets have the same secrets, as if their settings had been copied. */
   addFleet(name: string, leader: string): Fleet {
     const fleet = new Fleet(name, leader);
-    fleet.settings = { paths: { enabled: true }, identitySecret: "i".repeat(40) };
     this.fleets.set(name, fleet);
     this.states.set(name, new Map());
     return fleet;

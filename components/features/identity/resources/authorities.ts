@@ -2,7 +2,6 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError } from "../../../fleet/resources/config";
-import { warn } from "../../../fleet/resources/previewLog";
 import { textOf } from "../../../fleet/resources/secretText";
 import { wasDeployed } from "../../../fleet/run/dropped";
 import { type RunStart } from "../../../fleet/run/hooks";
@@ -42,7 +41,6 @@ async function open({ config, previous }: Start): Promise<Authorities | { readon
   });
   if ("error" in decision) throw new ConfigError(decision.error);
   if (decision.note !== undefined) void pulumi.log.info(decision.note);
-  if (decision.warning !== undefined) warn(decision.warning);
   if (decision.mode === "off" || !identitySecret) return { mode: "off" };
   const text = await textOf(identitySecret);
   const why = whyUnusableSecret(text, fleetSecret && (await textOf(fleetSecret)));

@@ -32,13 +32,11 @@ export function missingForIdentity(
   given: IdentityMode | null,
   conditions: IdentityConditions,
 ): string[] {
-  if (given === null || given === "off") return [];
+  if (given !== "both" || !conditions.hasPaths) return [];
   const key = `p2p:identity ${given}`;
   if (!conditions.hasIdentitySecret)
     return [`${key}: needs p2p:identitySecret, from which the nodes' certificates are derived`];
-  if (!conditions.hasPaths)
-    return [`${key}: needs the path forwarders, which check it: set p2p:paths.enabled to true`];
-  return given === "both" && !conditions.hasFleetSecret
+  return !conditions.hasFleetSecret
     ? [`${key}: needs p2p:fleetSecret too; a fleet that never had one can start at required`]
     : [];
 }

@@ -7,12 +7,12 @@ import { type Fail } from "../readSetting";
 const port = (fallback: number) => count(fallback, 65_535, "a TCP port");
 const FILE = "an absolute path on the hosts";
 
-const automatic = z.union([z.boolean(), z.literal("auto")], "true, false or auto").default("auto");
+const enabled = z.union([z.boolean(), z.literal("auto")], "true or false").default(true);
 
 export const paths = mapping({
-  enabled: z.preprocess(orAbsent, automatic).meta({
+  enabled: z.preprocess(orAbsent, enabled).meta({
     description:
-      "`auto`: on if `p2p:identitySecret` or `p2p:fleetSecret` is set and the tailnet, tunnels or the relay are on.",
+      "`false` does without forwarders and certificates, as during a takeover. `auto` means `true`.",
   }),
   inboundPort: port(8779).meta({
     description: "Port on which a forwarder accepts connections from other hosts.",
@@ -48,36 +48,17 @@ export const paths = mapping({
 type Given = z.output<typeof paths>;
 export type PathsSettings = Omit<Given, "enabled">;
 
-/** Other settings that decide whether paths are on. */
-export interface PathsConditions {
-  /** A secret is set with which forwarders authenticate each other: `p2p:identitySecret` or `p2p:fleetSecret`. */
-  readonly hasSecret: boolean;
-  /** The tailnet or tunnels are configured. Otherwise there is only one path. */
-  readonly hasNetwork: boolean;
-}
-
-/** Returns the forwarders' settings, or null if paths are off, or cannot work. */
-export function activePaths(
-  { enabled, ...settings }: Given,
-  { hasSecret, hasNetwork }: PathsConditions,
-  fail: Fail,
-): PathsSettings | null {
-  if (enabled === true && !hasSecret) {
-    fail("paths.enabled", "p2p:fleetSecret to be set too (a secret, set with --secret)", true);
-    return null;
-  }
-  if (settings.inboundPort === settings.adminPort) {
+/** Returns the forwarders' settings, or null if they are turned off. */
+export function activePaths({ enabled, ...settings }: Given, fail: Fail): PathsSettings | null {
+  if (settings.inboundPort === settings.adminPort)
     fail("paths.adminPort", "another port than inboundPort", settings.adminPort);
-    return null;
-  }
-  const isOn = enabled === "auto" ? hasNetwork : enabled;
-  return isOn && hasSecret ? settings : null;
+  return enabled === false ? null : settings;
 }
 
 export const pathsSettings = {
   paths: paths.meta({
     description:
       "Forwarders that fail over between the paths to each node: [docs/network/paths.md](docs/network/paths.md).",
-    unset: "auto",
+    unset: "on",
   }),
 };

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { providerParts, PROVIDERS, type StartProvider } from "../../../../hosts/providers";
-import { choice, count, feature, flag, isMapping, isTurnedOff, orAbsent } from "../kinds";
+import { count, feature, flag, isMapping, isTurnedOff, optional, orAbsent } from "../kinds";
 
 /** Returns the schema of the inventory keys for a provider's machines. With null they do not join by themselves. */
 const machines = (provider: string) =>
@@ -43,9 +43,10 @@ export function generationWhileOff(value: unknown): number | undefined {
 }
 
 export const rentalsSettings = {
-  onboarding: choice("manual", "automatic").meta({
+  onboarding: optional(z.enum(["automatic", "manual"], "one of automatic, manual")).meta({
     description:
       "`automatic`: `fleet sync vast --write --enable` offers to pin new hosts' keys, and `up` restarts the leader so that they get work.",
+    unset: "`automatic`; without forwarders, `manual`",
   }),
   selfProvisioning: selfProvisioning.meta({
     description:

@@ -28,7 +28,7 @@ const forms = z.union(
 export const ringriftSettings = {
   ringrift: optional(forms).meta({
     description:
-      "`true` turns on the defaults for RingRift's training loop, the daemon's variables and the rules for copies. Your own entries override them ([docs/operate/services.md](docs/operate/services.md#ringrifts-defaults)).",
-    unset: "off",
+      "The defaults for RingRift: the daemon's variables and the rules for copies, and with `true` also its training loop. Your own entries override them ([docs/operate/services.md](docs/operate/services.md#ringrifts-defaults)).",
+    unset: "`{ loop: false }`; without forwarders, `false`",
   }),
 };

@@ -22,7 +22,7 @@ export const watchdogSettings = {
     description:
       "Seconds after which a host restarts a hung daemon, or `off` ([docs/troubleshoot/hosts.md](docs/troubleshoot/hosts.md#a-hung-daemon)).",
   }),
-  observer: flag(false).meta({
+  observer: flag(true).meta({
     description:
       "Record where the daemon and the training loop stall, and what uses the memory when it runs short, from each program's next start ([docs/troubleshoot/hosts.md](docs/troubleshoot/hosts.md#stalls-and-memory)).",
   }),
