@@ -1,5 +1,5 @@
-# Used by `fleet lab`, which puts its own inventory in place of this one. For the lab's own fleet it also turns
-# on p2p:paths and an open p2p:relay, with a random p2p:identitySecret, so that p2p:identity is required.
+# Used by `fleet lab`, which puts its own inventory in place of this one, and adds a random p2p:identitySecret.
+# The lab's own fleet also gets an open p2p:relay, because its containers accept no connections.
 config:
   p2p:inventory: lab/lab.yaml
   # The lab has no internet access; it serves packages itself.

@@ -26,8 +26,11 @@ export function upCommand(): Command {
       "a venv or conda environment of this machine for all hosts, read-only",
     )
     .option("--requirements <file>", "further Python packages to download and install on the hosts")
-    .option("--paths", "use path forwarders and relays (default: only without --inventory)")
-    .option("--no-paths", "let the daemons dial each other directly")
+    .option(
+      "--paths",
+      "add an open relay, and end with a round of training (default without --inventory)",
+    )
+    .option("--no-paths", "do without forwarders: the daemons dial each other directly")
     .option(
       "--disk <MiB>",
       `size of each host's disk (default: ${DISK_SIZE}, or enough for your packages)`,

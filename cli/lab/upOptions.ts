@@ -27,13 +27,13 @@ export interface UpOptions {
 }
 
 /**
- * Returns the settings of a new lab. Only the lab's own fleet has forwarders by default.
+ * Returns the settings of a new lab. Only the lab's own fleet has a relay by default.
  * @throws LabError "input"
  */
 export function labOptions(options: UpOptions): LabOptions {
   const { id, inventory, machines, checkout, requirements: file } = options;
   const listed = file === undefined ? [] : parseRequirements(readInput(file), file);
-  const paths = options.paths ?? (inventory === undefined && !options.inUse);
+  const relay = options.paths ?? (inventory === undefined && !options.inUse);
   if (options.inUse && checkout !== undefined && options.python === undefined)
     throw new LabError(
       "input",
@@ -46,9 +46,10 @@ export function labOptions(options: UpOptions): LabOptions {
     checkout: checkout === undefined ? undefined : findAiService(checkout),
     python: options.python === undefined ? undefined : readPython(options.python),
     requirements: checkout === undefined ? listed : withDaemonPackages(listed),
-    paths,
+    paths: options.paths ?? !options.inUse,
+    relay,
     inUse: options.inUse,
-    round: paths && !options.inUse && options.converge && checkout === undefined,
+    round: relay && !options.inUse && options.converge && checkout === undefined,
     diskSize: options.disk === undefined ? undefined : positive("--disk", options.disk),
     with: options.with === undefined ? undefined : parseServices(options.with),
   };
@@ -61,7 +62,7 @@ export function labOptions(options: UpOptions): LabOptions {
  */
 export function mismatch(
   options: UpOptions,
-  running: Pick<LabRecord, "checkout" | "paths" | "python" | "requirements" | "with">,
+  running: Pick<LabRecord, "checkout" | "paths" | "python" | "relay" | "requirements" | "with">,
 ): string | null {
   const wanted = labOptions(options);
   if (options.inUse) return "already, and --in-use needs empty hosts";
@@ -73,7 +74,7 @@ export function mismatch(
     return running.python ? `with the Python ${running.python.folder}` : "without --python";
   const missing = wanted.requirements?.find((one) => !running.requirements?.includes(one));
   if (options.requirements !== undefined && missing !== undefined) return `without ${missing}`;
-  if (options.paths !== undefined && options.paths !== (running.paths ?? false))
-    return options.paths ? "without --paths" : "with paths";
+  if (options.paths === true && !(running.relay ?? running.paths)) return "without --paths";
+  if (options.paths === false && running.paths) return "with paths";
   return null;
 }

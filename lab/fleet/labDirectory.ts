@@ -43,6 +43,8 @@ export interface LabRecord {
   // These are absent in labs that an older version started.
   readonly requirements?: readonly string[];
   readonly paths?: boolean;
+  /** Labs that lack this key have a relay if they have `paths`. */
+  readonly relay?: boolean;
   /** The container that plays and trains in a lab with the training loop and copies. */
   readonly trainer?: string;
   /** Further settings of the stack, by their keys. */
@@ -70,8 +72,6 @@ export class LabDirectory {
   readonly mirror = (): string => this.file("mirror");
   /** The copy of a team's checkout that the hosts get. */
   readonly checkout = (): string => this.file("checkout");
-  /** Only in labs of older versions. */
-  readonly fleetSecret = (): string => this.file("fleet-secret");
   readonly identitySecret = (): string => this.file("identity-secret");
   readonly knownHosts = (): string => this.file("known_hosts");
   readonly sshConfig = (): string => this.file("ssh_config");

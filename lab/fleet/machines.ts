@@ -14,7 +14,7 @@ export function fittedMachines(
   options: LabOptions,
 ): Machine[] {
   const hasOwnTailnet = options.inUse === true && options.with?.includes("tailnet") === true;
-  const hasRelay = options.paths === true && !options.inUse && options.inventory === undefined;
+  const hasRelay = options.relay === true && !options.inUse && options.inventory === undefined;
   const keepsNat = options.machines !== undefined || hasOwnTailnet || hasRelay;
   const atHome = hasOwnTailnet ? loadInventory(inventory, "inventory").plan?.coordinator : null;
   return machines.map(({ nat, ...machine }) => ({

@@ -1,5 +1,4 @@
-import { randomBytes } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { decodeInventory } from "../../hosts/encoding";
@@ -48,7 +47,7 @@ export interface MadeLab {
  * @throws LabError; nothing of the lab is left then
  */
 export async function makeLab(options: LabOptions): Promise<MadeLab> {
-  const { progress = silent, signal, python, requirements = [], paths = false } = options;
+  const { progress = silent, signal, python, requirements = [] } = options;
   const source = (path: string | undefined, fallback: string): string =>
     path ?? join(projectRoot(), "lab", fallback);
   const inventoryFile = source(options.inventory, "lab.yaml");
@@ -92,8 +91,6 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
       stageCheckout(checkout, directory.checkout());
       options.adjustCheckout?.(directory.checkout());
     }
-    if (paths)
-      writeFileSync(directory.identitySecret(), randomBytes(32).toString("hex"), { mode: 0o600 });
     const diskSize = options.diskSize ?? defaultDiskSize(checkout, wheels);
     const guard = await startGuard(directory);
     const record: LabRecord = {
@@ -107,7 +104,8 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
       checkout: checkout?.folder,
       python,
       requirements,
-      paths,
+      paths: options.paths ?? !options.inUse,
+      relay: options.relay ?? false,
       trainer: options.round ? trainingContainer(inventory, machines) : undefined,
       settings: options.settings,
       diskSize,

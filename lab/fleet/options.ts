@@ -20,9 +20,11 @@ export interface LabOptions {
   readonly python?: SharedPython;
   /** Further Python packages, which the lab's index serves and the program installs. @default none */
   readonly requirements?: readonly string[];
-  /** Whether the stack gets path forwarders, relays and a fleet secret. @default false */
+  /** Whether the stack keeps its path forwarders. @default true, and false with `inUse`, as in a takeover */
   readonly paths?: boolean;
-  /** Whether the stack gets the training loop and copies, if a container can train. Needs `paths`. @default false */
+  /** Whether the stack gets an open relay, through which containers are reached. Needs `paths`. @default false */
+  readonly relay?: boolean;
+  /** Whether the stack gets the training loop and copies, if a container can train. Needs `relay`. @default false */
   readonly round?: boolean;
   /** Whether old daemons will run on the hosts, which then all have their packages. @default false */
   readonly inUse?: boolean;

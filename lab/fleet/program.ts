@@ -47,10 +47,11 @@ export function stackConfig(
 
 /** The stack settings that follow from the options a lab was booted with. */
 function optionSettings(record: LabRecord): Record<string, unknown> {
-  const { paths, requirements = [], trainer, settings } = record;
+  const { paths, relay = paths, requirements = [], trainer, settings } = record;
   return {
+    ...(paths !== true && { "p2p:paths": { enabled: false } }),
     // Containers accept no connections, so they need the relay.
-    ...(paths === true && { "p2p:paths": { enabled: true }, "p2p:relay": "open" }),
+    ...(relay === true && { "p2p:relay": "open" }),
     ...(requirements.length > 0 && { "p2p:requirements": requirements }),
     ...(trainer !== undefined && roundSettings(trainer)),
     ...settings,
@@ -110,16 +111,32 @@ function projectFolder(lab: Lab): string {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   linkProgram(source, folder);
   const own = join(folder, "Pulumi.lab.yaml");
-  if (existsSync(own)) return folder;
-  writeFileSync(
-    own,
-    stackConfig(readFileSync(settings, "utf8"), lab.inventory, {
-      ...optionSettings(lab.record),
-      ...tailnetSettings(lab.directory).config,
-      ...cloudflareSettings(lab.directory).config,
-    }),
-  );
+  const secret = lab.directory.identitySecret();
+  if (!existsSync(own))
+    writeFileSync(
+      own,
+      stackConfig(readFileSync(settings, "utf8"), lab.inventory, {
+        ...optionSettings(lab.record),
+        ...tailnetSettings(lab.directory).config,
+        ...cloudflareSettings(lab.directory).config,
+      }),
+    );
+  // Only a lab of an older version has settings, but no secret.
+  else if (!existsSync(secret)) writeFileSync(own, upgradeSettings(readFileSync(own, "utf8")));
+  if (!existsSync(secret)) writeFileSync(secret, randomBytes(32).toString("hex"), { mode: 0o600 });
   return folder;
+}
+
+/**
+ * Returns the settings of an older lab for today's program. A lab without a secret had no forwarders, and stays so. One
+ * with the shared secret gets certificates in its next run.
+ */
+export function upgradeSettings(text: string): string {
+  const document = parseDocument(text);
+  const hadSharedSecret = document.deleteIn(["config", "p2p:fleetSecret"]);
+  if (!hadSharedSecret && !document.hasIn(["config", "p2p:identitySecret"]))
+    document.setIn(["config", "p2p:paths", "enabled"], false);
+  return document.toString({ lineWidth: 0 });
 }
 
 /** Updates the folder's links, which may come from an older program or another checkout. */
@@ -152,13 +169,12 @@ function secretCommands(
   cwd: string,
   env: NodeJS.ProcessEnv,
 ): ProgramCommand[] {
-  const ifPresent = (file: string): string | null => (existsSync(file) ? file : null);
+  const settings = parseDocument(readFileSync(join(cwd, "Pulumi.lab.yaml"), "utf8"));
+  const hasPaths = settings.getIn(["config", "p2p:paths", "enabled"]) !== false;
   const files = {
     "p2p:cloudflareSecret": cloudflareSecret(lab.directory),
-    "p2p:fleetSecret": ifPresent(lab.directory.fleetSecret()),
-    "p2p:identitySecret": ifPresent(lab.directory.identitySecret()),
+    "p2p:identitySecret": hasPaths ? lab.directory.identitySecret() : null,
   };
-  const settings = parseDocument(readFileSync(join(cwd, "Pulumi.lab.yaml"), "utf8"));
   return Object.entries(files).flatMap(([key, file]) => {
     if (file === null || settings.hasIn(["config", key])) return [];
     const set = [pulumi, "config", "set", "--secret", key, "--stack", "lab"];

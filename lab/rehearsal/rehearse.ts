@@ -64,7 +64,7 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsal> {
     checkout,
     python,
     progress,
-    paths: true,
+    relay: true,
     diskSize: DISK_MIB,
     inventory: ownFile("hosts.yaml"),
     machines: ownFile("machines.yaml"),

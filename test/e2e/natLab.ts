@@ -23,7 +23,7 @@ export async function natLab(voters: string[], options: LabOptions = {}): Promis
   inventory.setIn(["hosts", "h2", "ssh_user"], "ubuntu");
   inventory.set("preferred_leader", "h1");
   writeFileSync(files.inventory, String(inventory));
-  const fleet = await LabFleet.up({ ...files, ...options, paths: true, round: true });
+  const fleet = await LabFleet.up({ ...files, ...options, relay: true, round: true });
   rmSync(folder, { recursive: true });
   preferLab(fleet.lab.id);
   return fleet;

@@ -50,7 +50,7 @@ export class Pair {
       inventory,
       machines,
       checkout: join(projectRoot(), "lab", "daemon"),
-      paths: true,
+      relay: true,
       diskSize: 81_920,
       ...options,
       settings: {

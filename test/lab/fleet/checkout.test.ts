@@ -170,12 +170,13 @@ describe("the options of fleet lab up", () => {
   const OLD_LAB = { with: [] };
 
   it.each([
-    [{}, true],
-    [{ paths: false }, false],
-    [{ inventory: "mine.yaml" }, false],
-    [{ inventory: "mine.yaml", paths: true }, true],
-  ])("%j boot a lab with paths: %s", (options, paths) => {
-    expect(labOptions({ converge: true, ...options }).paths).toBe(paths);
+    [{}, true, true],
+    [{ paths: false }, false, false],
+    [{ inUse: true }, false, false],
+    [{ inventory: "mine.yaml" }, true, false],
+    [{ inventory: "mine.yaml", paths: true }, true, true],
+  ])("%j boot a lab with forwarders: %s, and with a relay: %s", (options, paths, relay) => {
+    expect(labOptions({ converge: true, ...options })).toMatchObject({ paths, relay });
   });
 
   it("fit a lab of an older version if none is given", () => {
@@ -190,5 +191,8 @@ describe("the options of fleet lab up", () => {
     expect(mismatch(own, { ...running, checkout: "/other" })).toBe("with the checkout /other");
     expect(mismatch({ ...own, requirements: write("r.txt", "lz4") }, running)).toBe("without lz4");
     expect(mismatch({ converge: true, paths: true }, OLD_LAB)).toBe("without --paths");
+    expect(mismatch({ converge: true, paths: true }, { ...OLD_LAB, paths: true })).toBeNull();
+    expect(mismatch({ ...own, paths: true }, { ...running, relay: false })).toBe("without --paths");
+    expect(mismatch({ ...own, paths: false }, running)).toBe("with paths");
   });
 });

@@ -9,8 +9,9 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parse, stringify } from "yaml";
 import { projectRoot } from "../../../components/shared/projectRoot";
-import { linkProgram } from "../../../lab/fleet/program";
+import { linkProgram, upgradeSettings } from "../../../lab/fleet/program";
 
 describe("the program's folder in a lab", () => {
   let lab: string;
@@ -47,5 +48,22 @@ describe("the program's folder in a lab", () => {
 
     linkProgram(projectRoot(), folder());
     expect(links()).toEqual(now);
+  });
+});
+
+describe("the settings of a lab that an older version started", () => {
+  const [ON, OFF] = [true, false].map((enabled) => ({ "p2p:paths": { enabled } }));
+  const own = { "p2p:identitySecret": { secure: "v1:own" } };
+
+  it.each([
+    ["keep it without forwarders", {}, OFF],
+    ["lose the shared secret", { ...ON, "p2p:fleetSecret": { secure: "v1:shared" } }, ON],
+    ["keep a secret that the user has set", own, own],
+  ])("%s", (_, before, after) => {
+    const text = stringify({ encryptionsalt: "salt", config: { "p2p:relay": "on", ...before } });
+    expect(parse(upgradeSettings(text))).toEqual({
+      encryptionsalt: "salt",
+      config: { "p2p:relay": "on", ...after },
+    });
   });
 });
