@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import {
   chmodSync,
   existsSync,
@@ -103,6 +103,10 @@ export class LabDirectory {
       rmSync(aside, { recursive: true, force: true });
       throw new LabError("state", `lab "${this.id}" exists already`);
     }
+  }
+
+  makeIdentitySecret(): void {
+    writeFileSync(this.identitySecret(), randomBytes(32).toString("hex"), { mode: 0o600 });
   }
 
   writeRecord(record: LabRecord): void {

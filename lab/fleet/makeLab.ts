@@ -91,6 +91,7 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
       stageCheckout(checkout, directory.checkout());
       options.adjustCheckout?.(directory.checkout());
     }
+    directory.makeIdentitySecret();
     const diskSize = options.diskSize ?? defaultDiskSize(checkout, wheels);
     const guard = await startGuard(directory);
     const record: LabRecord = {

@@ -111,7 +111,6 @@ function projectFolder(lab: Lab): string {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   linkProgram(source, folder);
   const own = join(folder, "Pulumi.lab.yaml");
-  const secret = lab.directory.identitySecret();
   if (!existsSync(own))
     writeFileSync(
       own,
@@ -121,9 +120,11 @@ function projectFolder(lab: Lab): string {
         ...cloudflareSettings(lab.directory).config,
       }),
     );
-  // Only a lab of an older version has settings, but no secret.
-  else if (!existsSync(secret)) writeFileSync(own, upgradeSettings(readFileSync(own, "utf8")));
-  if (!existsSync(secret)) writeFileSync(secret, randomBytes(32).toString("hex"), { mode: 0o600 });
+  // Only a lab of an older version lacks this file.
+  if (!existsSync(lab.directory.identitySecret())) {
+    writeFileSync(own, upgradeSettings(readFileSync(own, "utf8")));
+    lab.directory.makeIdentitySecret();
+  }
   return folder;
 }
 

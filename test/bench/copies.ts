@@ -5,7 +5,6 @@
  * npm run bench -- copies [MEGABYTES] [WORKERS] [ROUNDS]   defaults: 100, 20, 3
  */
 
-import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -57,8 +56,6 @@ class Bench {
   async prepare(megabytes: number): Promise<void> {
     const { fleet } = this;
     const rule = { ...RINGRIFT_COPIES["promoted-models"], interval: INTERVAL };
-    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
-    fleet.configure("p2p:paths", { enabled: true });
     fleet.configure("p2p:copies", { models: rule, candidates: "off" });
     await fleet.mustUp();
     await fleet.on(LEADER, `head -c ${megabytes}MB /dev/urandom > model; touch -d '-1 min' model`);

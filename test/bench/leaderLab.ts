@@ -71,7 +71,6 @@ export class LeaderLab {
     symlinkSync(join(cache, "prometheus"), join(fleet.lab.directory.mirror(), "prometheus"));
     const settings = {
       shard: { stacks: { lab: "", workers: "vast-*" } },
-      paths: { enabled: true },
       // The rules admit tailnet addresses only from tailscaled's interface.
       firewall: "off",
       allowQuorumLoss: true,

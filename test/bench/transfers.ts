@@ -5,7 +5,6 @@
  * npm run bench -- transfers [MEBIBYTES] [ROUNDS]   defaults: 1024, 3
  */
 
-import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -23,8 +22,6 @@ const TOOLS = {
 };
 
 async function prepare(fleet: LabFleet, mebibytes: number): Promise<void> {
-  await fleet.setSecret("p2p:fleetSecret", randomBytes(32).toString("hex"));
-  fleet.configure("p2p:paths", { enabled: true });
   await fleet.mustUp();
   await fleet.on("h2", `head -c ${mebibytes}M /dev/urandom > ${MODEL}`);
   const key = await fleet.on("h1", "ssh-keygen -qN '' -t ed25519 -f bench-key; cat bench-key.pub");

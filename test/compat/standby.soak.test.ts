@@ -1,6 +1,5 @@
 /** The last release's own code deploys a fleet with a standby, and today's code upgrades it on disks that are 80 % full. */
 
-import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -60,7 +59,9 @@ describeUnless(why)(`a fleet of ${VERSION} with a standby`, () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "upgrade-"));
     fleet = await LabFleet.up(smallLab(folder, { hosts: HOSTS, voters: HOSTS }));
-    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
+    await fleet.pulumi("config");
+    // The release has other defaults for these two.
+    fleet.configure("p2p:ringrift", { loop: false });
     fleet.configure("p2p:paths", { enabled: true });
     fleet.configure("p2p:standby", { host: "h2", interval: 5 });
     const files = [MODEL, "data/training/hex8_2p.npz", "data/training/hex8_3p.npz"];

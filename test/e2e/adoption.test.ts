@@ -1,4 +1,4 @@
-/** Adoption of a running fleet that was set up by hand. */
+/** Adoption of a running fleet that was set up by hand. A takeover begins without forwarders. */
 
 import { type LabFleet } from "./labFleet";
 import { withSharedLab } from "./sharedLab";
@@ -35,7 +35,7 @@ const DELETED = `cd /etc/systemd/system
 
 const hosts = ["h1", "h2", "h4"];
 
-withSharedLab("a running fleet", { hosts, voters: ["h1", "h2"] }, (lab) => {
+withSharedLab("a running fleet", { hosts, voters: ["h1", "h2"], paths: false }, (lab) => {
   let fleet: LabFleet;
 
   beforeAll(async () => {

@@ -44,8 +44,6 @@ fs.readFileSync = (path, ...rest) => ${JSON.stringify(edits)}
     for (const host of HOSTS)
       fleet.edit(["hosts", host, "p2p_public_host"], fleet.get(["hosts", host, "ssh_host"]));
     for (const host of ["c1", "c2"]) fleet.edit(["hosts", host, "p2p_public_port"], 8779);
-    await fleet.setSecret("p2p:fleetSecret", "planted-fleet-secret");
-    fleet.configure("p2p:paths", { enabled: true });
     fleet.environment["P2P_ALLOW_QUORUM_LOSS"] = "true";
     await fleet.mustUp();
   });

@@ -35,7 +35,9 @@ onLab("a busy machine", () => {
   });
 
   it("reports every healthy host as healthy", async () => {
-    fleet = await LabFleet.up(smallLab(folder, { hosts: ["h1", "h2"], voters: ["h1", "h2"] }));
+    const files = smallLab(folder, { hosts: ["h1", "h2"], voters: ["h1", "h2"] });
+    // One forwarder cannot answer for fifty nodes.
+    fleet = await LabFleet.up({ ...files, paths: false });
     await fleet.mustUp();
     const { lab } = fleet;
     const text = readFileSync(lab.directory.inventory(), "utf8");

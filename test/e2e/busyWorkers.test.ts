@@ -35,11 +35,9 @@ onLab("p2p:busyWorkers: drain", () => {
     jobs = new NotedJobs(fleet, folder);
     endServer = serveRepository(fleet.lab, folder);
     for (const host of HOSTS) await fleet.on(host, "rm -r ringrift");
-    await fleet.setSecret("p2p:identitySecret", "0123456789abcdef".repeat(4));
     for (const key of ["training_enabled", "gauntlet_enabled"])
       fleet.edit(["hosts", CANARY, key], false);
     fleet.configure("p2p:source", { repository: REPOSITORY, commit: jobs.commit("First") });
-    fleet.configure("p2p:busyWorkers", "drain");
     fleet.configure("p2p:relay", "on");
     fleet.configure("p2p:allowQuorumLoss", true);
     fleet.configure("p2p:rollout", { soakSeconds: 2 });

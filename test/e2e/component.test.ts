@@ -10,6 +10,7 @@ import { unpackCommit, hasCommit } from "../history";
 import { API_TOKEN, Loopback } from "../lab/cloudflare/loopback";
 import { installPackage } from "../package/installed";
 import { itUnless } from "../skip";
+import { IDENTITY_SECRET } from "./hostlessStack";
 import { example, OwnProgram } from "./ownProgram";
 
 /** The last release without the component. */
@@ -17,6 +18,9 @@ const RELEASED = "79b2d2c";
 const hasHistory = hasCommit(RELEASED);
 
 jest.setTimeout(600_000);
+
+/** These are the addresses of h1 and h2 on every host. */
+const PEERS = ["127.81.48.122:8770", "127.89.5.211:8770"];
 
 const CLOUDFLARE = {
   accountId: LAB_ACCOUNT_ID,
@@ -43,31 +47,35 @@ describe("the component, with hosts that cannot be logged in to", () => {
 
   it("feeds its peers to another resource, and to another stack (the examples)", async () => {
     await stack.mustUp();
-    const peers = ["192.0.2.1:8770", "192.0.2.2:8770"];
-    expect(readFileSync(join(stack.project, "peers.txt"), "utf8")).toBe(`${peers.join(",")}\n`);
+    expect(readFileSync(join(stack.project, "peers.txt"), "utf8")).toBe(`${PEERS.join(",")}\n`);
     const reader = join(stack.folder, "reader");
     cpSync(example("reader"), reader, { recursive: true });
     const script = `pulumi stack init lab && pulumi config set fleetStack organization/platform/lab &&
       pulumi up --yes --skip-preview >&2 && pulumi stack output --json > outputs.json`;
     expect(await stack.exec(["sh", "-c", script], reader)).toMatchObject({ code: 0 });
     expect(JSON.parse(readFileSync(join(reader, "outputs.json"), "utf8"))).toEqual({
-      statusUrls: peers.map((peer) => `http://${peer}/status`),
+      statusUrls: PEERS.map((peer) => `http://${peer}/status`),
     });
   });
 
   it("previews and updates in the inline example", async () => {
     cpSync(join(example("inline"), "index.js"), join(stack.project, "inline.js"));
-    const args = { inventory: "../hosts.yaml", policy: { maxUnreachable: "100%" } };
+    const args = {
+      inventory: "../hosts.yaml",
+      policy: { maxUnreachable: "100%" },
+      identitySecret: IDENTITY_SECRET,
+    };
     writeFileSync(join(stack.project, "args.json"), JSON.stringify(args));
     const ran = await stack.exec([process.execPath, "inline.js", "prod", "args.json"]);
     expect(ran).toMatchObject({ code: 0 });
-    expect(JSON.parse(ran.stdout)).toMatchObject({ peers: ["192.0.2.1:8770", "192.0.2.2:8770"] });
+    expect(JSON.parse(ran.stdout)).toMatchObject({ peers: PEERS });
   });
 
   it("keeps the state of two fleets apart, although the program exports nothing", async () => {
     const program = (second: string, options = "{}", token = "undefined") =>
       stack.program(`
         const args = (ssh_host) => ({
+          identitySecret: "${IDENTITY_SECRET}",
           policy: { maxUnreachable: "100%" },
           inventory: { hosts: { h1: { ssh_host, ringrift_path: "/srv/r", p2p_enabled: true } }, p2p_voters: ["h1"] },
         });
@@ -90,7 +98,7 @@ describe("the component, with hosts that cannot be logged in to", () => {
 
     expect((await stack.fleet(["outputs"])).stderr).toContain("set P2P_FLEET to one of");
     const chosen = await stack.fleet(["outputs", "--format", "json"], { P2P_FLEET: "c" });
-    expect(JSON.parse(chosen.stdout)).toMatchObject({ peers: ["192.0.2.2:8770"] });
+    expect(new Set(chosen.stdout.match(/192\.0\.2\.\d+/g))).toEqual(new Set(["192.0.2.2"]));
 
     // The preview does not know this token.
     const token = 'new (require("@pulumi/command").local.Command)("t", { create: "id" }).stdout';
@@ -166,7 +174,7 @@ describe("the component, with hosts that cannot be logged in to", () => {
     writeFileSync(join(stack.project, "drive.js"), script);
     expect(await stack.exec([process.execPath, "drive.js"])).toMatchObject({
       code: 0,
-      stdout: "192.0.2.1:8770,192.0.2.2:8770\n",
+      stdout: `${PEERS.join()}\n`,
     });
   });
 
@@ -200,6 +208,9 @@ describe("the component, with hosts that cannot be logged in to", () => {
     stack.hosts = { h1: {}, h2: {} };
     stack.environment = { CLOUDFLARE_API_TOKEN: API_TOKEN };
     stack.config = {
+      // Such a stack has no forwarders.
+      "p2p:identitySecret": undefined,
+      "p2p:paths": { enabled: false },
       "cloudflare:baseUrl": cloudflare.apiUrl,
       "p2p:cloudflareSecret": "planted-cloudflare-secret-9c41",
       "p2p:cloudflare": CLOUDFLARE,

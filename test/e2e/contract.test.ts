@@ -89,7 +89,6 @@ async function makeCommits(fleet: LabFleet, folder: string): Promise<Commits> {
 
 /** Returns a stack that reaches the lab's hosts, and a function that ends the lab. */
 async function stackOn(fleet: LabFleet, folder: string, hosts: readonly string[]) {
-  await fleet.pulumi("config");
   const socket = join(folder, "hosts.sock");
   const script = ["--require", "./bin/runtime/transpile.js", "test/simulation/serveSsh.ts", socket];
   const [program = "", ...words] = fleet.lab.argv([process.execPath, ...script]);

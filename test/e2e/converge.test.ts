@@ -36,7 +36,7 @@ describeUnless(why)("the program on a lab", () => {
   };
 
   beforeAll(async () => {
-    fleet = await LabFleet.up({ hasPassphrase: true });
+    fleet = await LabFleet.up({ hasPassphrase: true, relay: true });
     await fleet.stopQuickly(LIVE);
     before = await snapshots();
     await fleet.setSecret("p2p:clusterToken", TOKEN);
@@ -91,7 +91,9 @@ describeUnless(why)("the program on a lab", () => {
 
   it("exports peers, voters and node.conf of the plan for the orchestrator", async () => {
     const outputs = await fleet.onBothEngines(() => fleet.outputs());
-    const addresses = [11, 12, 13, 14, 15].map((last) => `10.77.0.${last}:8770`);
+    const { nodes } = outputs["p2pDiscovery"] as { nodes: Record<string, { loopback: string }> };
+    const addresses = LIVE.slice(0, 5).map((host) => `${nodes[host]?.loopback}:8770`);
+    expect(new Set(addresses.filter((address) => address.startsWith("127."))).size).toBe(5);
     expect(outputs).toMatchObject({
       peers: addresses,
       seeds: addresses,

@@ -115,6 +115,7 @@ describe("the documented pulumi commands", () => {
       if (text.startsWith("stack init"))
         found.push(
           ...(await faultOf(["config", "set", "--path", "p2p:policy.maxUnreachable", "100%"], "")),
+          ...(await faultOf(["config", "set", "--secret", "p2p:identitySecret"], "i".repeat(64))),
         );
     }
     expect(found).toEqual([]);

@@ -1,6 +1,5 @@
 /** A lab whose leader h1 has the standby h2, with RingRift's loop and copies, and failover after seconds. */
 
-import { randomBytes } from "node:crypto";
 import { type LeaderStatus } from "../../cli/health/fleetStatus";
 import { type PassReport } from "../../cli/repair/report";
 import { roundSettings } from "../../lab/fleet/roundSettings";
@@ -31,10 +30,9 @@ export class FailoverLab {
       fleet.edit(["hosts", host, "p2p_public_port"], 8779);
     }
     for (const host of VOTERS) fleet.edit(["hosts", host, "training_enabled"], false);
-    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
     const settings = {
       ...roundSettings(workers[0] ?? "nobody"),
-      "p2p:paths": { enabled: true, probeSeconds: 2 },
+      "p2p:paths": { probeSeconds: 2 },
       "p2p:standby": { host: "h2", interval: 5, maxAge: 120 },
       "p2p:repair": true,
       "p2p:failover": { afterSeconds: AFTER_SECONDS },

@@ -87,7 +87,8 @@ export function trialTests(cases: readonly Case[]): void {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "faults-"));
     const files = smallLab(folder, { hosts: LIVE, voters: VOTERS });
-    fleet = await LabFleet.up(files);
+    // The observer asks port 8770 from outside, so that it also follows a host through a reboot.
+    fleet = await LabFleet.up({ ...files, paths: false });
     await fleet.stopQuickly(LIVE);
     observer = Observer.start(fleet.lab, VISIBLE);
   });

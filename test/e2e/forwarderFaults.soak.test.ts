@@ -65,8 +65,6 @@ onLab("a forwarder", () => {
     fleet.edit(["hosts", "c1", "p2p_public_port"], 8779);
     for (const host of ["h1", "h2"])
       fleet.edit(["hosts", host, "p2p_public_host"], fleet.get(["hosts", host, "ssh_host"]));
-    await fleet.setSecret("p2p:fleetSecret", "planted-fleet-secret");
-    fleet.configure("p2p:paths", { enabled: true });
     await fleet.mustUp();
     const { p2pDiscovery } = (await fleet.outputs()) as {
       p2pDiscovery: { nodes: Record<string, { loopback: string }> };

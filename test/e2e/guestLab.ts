@@ -33,7 +33,7 @@ export class GuestLab {
 
   constructor(private readonly guests: Guests) {}
 
-  /** Boots the lab, with settings that have no identities yet. */
+  /** Boots the lab, and leaves the first `up` to `converge`. */
   async boot(): Promise<void> {
     const { containers, machines = {} } = this.guests;
     const providers = ["vast", ...Object.values(machines).map(({ provider }) => provider)];
@@ -47,8 +47,6 @@ export class GuestLab {
     const path = this.fleet.get(["hosts", FIRST, "ringrift_path"]);
     this.fleet.edit(["hosts", FIRST, "p2p_enabled"], false);
     this.fleet.edit(["p2p_discovery", "methods"], ["tailscale", "cloudflare"]);
-    await this.fleet.setSecret("p2p:fleetSecret", "planted-fleet-secret-of-the-lab");
-    this.fleet.configure("p2p:paths", { enabled: true });
     const own = this.fleet.config<object>("p2p:tailnet");
     const each = <T>(keyOf: (provider: string) => string, value: T) =>
       Object.fromEntries(providers.map((provider) => [keyOf(provider), value]));
@@ -62,9 +60,8 @@ export class GuestLab {
   }
 
   /** Runs the first `up`, and reads the start script of containers. */
-  async converge(identity: "both" | "required"): Promise<void> {
+  async converge(): Promise<void> {
     await this.fleet.setSecret("p2p:identitySecret", "planted-identity-secret-of-the-lab-fleet");
-    this.fleet.configure("p2p:identity", identity);
     await this.fleet.mustUp();
     this.script = await this.command("outputs", "--format", "onstart", "--provider", "vast");
     this.variables = await this.command("outputs", "--format", "onstart-env", "--provider", "vast");

@@ -35,6 +35,8 @@ const OWN_FOLDER = join(projectRoot(), "lab", "bin");
 /** Files that each stack has of its own, so they are not linked from the checkout. */
 const NOT_LINKED: ReadonlySet<string> = new Set([".git", ".cache", "Pulumi.lab.yaml"]);
 
+export const IDENTITY_SECRET = "identity-secret-of-a-test-0123456789abcdef";
+
 export interface StackState {
   readonly deployment: {
     readonly resources?: readonly { readonly urn: string; readonly id?: string }[];
@@ -71,6 +73,7 @@ export abstract class HostlessStack {
   protected async init(): Promise<void> {
     this.#cli = await ensurePulumi(silent);
     await this.pulumi("stack", "init", ...CHEAP_SECRETS);
+    await this.pulumi("config", "set", "--secret", "p2p:identitySecret", IDENTITY_SECRET);
   }
 
   /** The stack's configuration for its service. */
@@ -202,7 +205,13 @@ export abstract class HostlessStack {
       },
     ]);
     const inventory = { p2p_voters: ["h1", "h2"], hosts: Object.fromEntries(hosts) as object };
+    const file = join(this.folder, "project", "Pulumi.lab.yaml");
+    // The engine stores the stack's key and the encrypted secret in this file.
+    const stored = (existsSync(file) ? parse(readFileSync(file, "utf8")) : {}) as {
+      config?: Record<string, unknown>;
+    };
     const config = {
+      "p2p:identitySecret": stored.config?.["p2p:identitySecret"],
       "p2p:inventory": join(this.folder, "hosts.yaml"),
       // Hosts without a pinned key cannot be logged in to, which is not a failure here.
       "p2p:policy": { maxUnreachable: "100%" },
@@ -210,9 +219,6 @@ export abstract class HostlessStack {
       ...this.config,
     };
     writeFileSync(join(this.folder, "hosts.yaml"), stringify(inventory));
-    const file = join(this.folder, "project", "Pulumi.lab.yaml");
-    // The engine stores the stack's key in this file.
-    const stored = existsSync(file) ? (parse(readFileSync(file, "utf8")) as object) : {};
     writeFileSync(file, stringify({ ...stored, config }));
   }
 }

@@ -1,4 +1,4 @@
-/** A running fleet migrates to identities. Then a worker's disk is copied to a machine outside the fleet. */
+/** A worker's disk is copied to a machine outside the fleet. */
 
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +15,6 @@ import { rootFromOutside } from "../../lab/hosts/boot";
 import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { MeshLab } from "./meshLab";
-import { PeerWatch } from "./peerWatch";
 
 jest.setTimeout(900_000);
 
@@ -23,7 +22,6 @@ jest.setTimeout(900_000);
 const ADDRESSES = { h1: "10.77.0.11", w1: "10.77.0.12", w2: "10.77.0.13", x1: "10.77.0.14" };
 const FLEET = ["h1", "w1", "w2"];
 const SECRETS = {
-  fleetSecret: "planted-fleet-secret",
   identitySecret: "planted-identity-secret-of-the-whole-fleet",
   clusterToken: "planted-cluster-token",
 };
@@ -97,10 +95,9 @@ onLab("identities", () => {
     fleet = await LabFleet.up(labFiles(folder));
     mesh = new MeshLab(fleet, FLEET, ["h1"]);
     await fleet.stopQuickly(FLEET);
-    await fleet.setSecret("p2p:fleetSecret", SECRETS.fleetSecret);
+    await fleet.setSecret("p2p:identitySecret", SECRETS.identitySecret);
     await fleet.setSecret("p2p:clusterToken", SECRETS.clusterToken);
     fleet.configure("p2p:requireAuth", true);
-    fleet.configure("p2p:paths", { enabled: true });
     // The firewall must not be what stops the copy.
     fleet.configure("p2p:firewall", { allow: ["10.77.0.1", ADDRESSES.x1] });
     await monitorOnLeader();
@@ -110,22 +107,9 @@ onLab("identities", () => {
     rmSync(folder, { recursive: true });
   });
 
-  it("are missing without their secret, which a run says once", async () => {
-    const diagnostics = (await fleet.mustUp()).split("Diagnostics:")[1] ?? "";
-    expect(diagnostics.match(/p2p:identitySecret is not set/g)).toHaveLength(1);
+  it("are on every host after one run", async () => {
+    await fleet.mustUp();
     await mesh.whole();
-  });
-
-  it("come to a running fleet without a daemon that restarts or loses a peer", async () => {
-    const watch = PeerWatch.start(fleet.lab, FLEET);
-    await fleet.setSecret("p2p:identitySecret", SECRETS.identitySecret);
-    expect(oneLine(await fleet.mustUp())).toContain("p2p:identity is both");
-    const pids = await forwarders();
-    fleet.configure("p2p:identity", "required");
-    expect(oneLine(await fleet.mustUp())).not.toContain("cuts off");
-    const watched = await watch.stop(1);
-    expect(watched).toMatchObject({ lost: [], restarts: { h1: 0, w1: 0, w2: 0 } });
-    expect(await forwarders()).toEqual(pids);
     expect(await fleet.steps()).toEqual([]);
     expect((await status()).identity).toEqual({
       mode: "required",
@@ -135,12 +119,12 @@ onLab("identities", () => {
     });
   });
 
-  it("leave neither secret on a host, in the state or in the output", async () => {
-    const pattern = "[p]lanted-\\(fleet\\|identity\\)-secret";
+  it("leave their secret neither on a host, nor in the state or in the output", async () => {
+    const pattern = "[p]lanted-identity-secret";
     for (const host of FLEET)
       expect(await shell(host, `grep -rl '${pattern}' /etc /opt /root /tmp /var/log`)).toBe("");
     expect(JSON.stringify(await fleet.resources()) + fleet.said).not.toMatch(
-      /planted-(fleet|identity)-secret|PRIVATE KEY-----\\nMC4/,
+      /planted-identity-secret|PRIVATE KEY-----\\nMC4/,
     );
   });
 

@@ -64,7 +64,6 @@ export class LabFleet {
   environment: Record<string, string> = {};
   /** Output of all Pulumi commands so far. */
   said = "";
-  private hasSettings = false;
 
   private constructor(
     readonly lab: Lab,
@@ -85,7 +84,12 @@ export class LabFleet {
     const cli = await ensurePulumi(silent);
     const lab = await Lab.up({ id: `t${randomBytes(3).toString("hex")}`, ...options });
     chooseLabEngine(lab.directory, cli);
-    return new LabFleet(lab, cli, hasPassphrase);
+    const fleet = new LabFleet(lab, cli, hasPassphrase);
+    // This makes the stack's settings file.
+    fleet.commands([]);
+    if (fleet.config("p2p:rollout") === undefined)
+      fleet.configure("p2p:rollout", { soakSeconds: SHORT_SOAK_SECONDS });
+    return fleet;
   }
 
   /** Runs a function on the embedded engine, with the same stack and state. */
@@ -110,14 +114,11 @@ export class LabFleet {
     return this.pulumiWith({}, ...args);
   }
 
-  /** The first call makes the stack's settings file. */
+  /** The last command has these arguments. Those before it create the stack and its secrets, if they are missing. */
   private commands(args: readonly string[]): ReturnType<typeof programCommands> {
     const commands = programCommands(this.lab, args);
     if (!this.hasPassphrase)
       commands.find(({ argv }) => argv.includes("--create"))?.argv.push(...CHEAP_SECRETS);
-    if (!this.hasSettings && this.config("p2p:rollout") === undefined)
-      this.configure("p2p:rollout", { soakSeconds: SHORT_SOAK_SECONDS });
-    this.hasSettings = true;
     return commands;
   }
 
@@ -142,6 +143,7 @@ export class LabFleet {
   }
 
   async commandWith(input: string | undefined, ...args: string[]): Promise<RunResult> {
+    if (this.commands([]).length > 1) await this.pulumi("config");
     const { argv, ...options } = this.invocation(args);
     return this.lab.exec(argv, { ...options, input });
   }

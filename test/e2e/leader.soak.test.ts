@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -75,8 +74,6 @@ onLab("the leader", () => {
     for (const host of HOSTS) await inCheckout(host, `printf '%s\\n' ${KNOBS} >> .env.local`);
     fleet.edit(["hosts", "c2", "p2p_public_host"], fleet.lab.machine("c2").address);
     fleet.edit(["hosts", "c2", "p2p_public_port"], 8779);
-    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
-    fleet.configure("p2p:paths", { enabled: true });
   });
   afterAll(async () => {
     await (fleet as LabFleet | undefined)?.lab.down();

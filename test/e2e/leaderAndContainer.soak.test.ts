@@ -11,7 +11,8 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
 
 describe("on a lab", () => {
   // h4 logs in as ubuntu; c2 can only dial out.
-  withSharedLab("a leader and a container", { hosts: ["h4", "c2"], voters: ["h4"] }, (lab) => {
+  const hosts = { hosts: ["h4", "c2"], voters: ["h4"], paths: false };
+  withSharedLab("a leader and a container", hosts, (lab) => {
     beforeAll(() => prepareTraining(lab()));
 
     describe("transfers", () => transferTests(lab));

@@ -1,6 +1,5 @@
 /** The remedies for what the team's programs lose work on real hosts, as runs print them and as the manual has them. */
 
-import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,9 +33,10 @@ onLab("what the team's programs lose", () => {
   const outside = (script: string) => fleet.lab.exec(["sh", "-c", `cd ${folder} && ${script}`]);
 
   beforeAll(async () => {
-    fleet = await LabFleet.up(smallLab(folder, { hosts: [LEADER, WORKER], voters: [LEADER] }));
+    const files = smallLab(folder, { hosts: [LEADER, WORKER], voters: [LEADER] });
+    // The last test turns the forwarders on, as a takeover does.
+    fleet = await LabFleet.up({ ...files, paths: false });
     await fleet.stopQuickly([LEADER, WORKER]);
-    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
     fleet.configure("p2p:firewall", { allow: [CALLER] });
   });
   afterAll(async () => {
@@ -73,7 +73,7 @@ onLab("what the team's programs lose", () => {
     const { address } = fleet.lab.machine(LEADER);
     const health = () => outside(`curl -sf -m 5 http://${address}:8770/health`);
     expect(await health()).toMatchObject({ code: 0 });
-    fleet.configure("p2p:paths", { enabled: true });
+    fleet.configure("p2p:paths", undefined);
     fleet.configure("p2p:allowQuorumLoss", true);
     const { stdout, stderr } = await fleet.pulumi("preview");
     expect(flat(stdout + stderr)).toContain(

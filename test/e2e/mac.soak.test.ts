@@ -66,7 +66,7 @@ onLab("a Mac that leads", () => {
     });
     const first = commit("First");
     const files = smallLab(folder, { hosts: HOSTS, voters: [MAC], mac: MAC });
-    fleet = await LabFleet.up({ ...files, inUse: true });
+    fleet = await LabFleet.up({ ...files, inUse: true, paths: true });
     preferLab(fleet.lab.id);
     endServer = serveRepository(fleet.lab, folder);
     for (const host of HOSTS) {
@@ -83,7 +83,6 @@ onLab("a Mac that leads", () => {
     rental = fleet.get(["hosts", RENTAL]);
     fleet.edit(["hosts", RENTAL], undefined);
     await startOldFleet(fleet.lab, silent);
-    await fleet.setSecret("p2p:fleetSecret", "0123456789abcdef".repeat(4));
     fleet.configure("p2p:source", { repository: REPOSITORY, commit: first });
     fleet.configure("p2p:relay", "on");
     // The only voter never has a vote to spare.

@@ -109,7 +109,7 @@ onLab("a Mac with a password that leads", () => {
     const first = commit("First");
     const macKeys = { password: PASSWORD, archive: true, watchdog: true };
     const files = smallLab(folder, { hosts: [MAC, WORKER], voters: [MAC], mac: MAC, macKeys });
-    fleet = await LabFleet.up({ ...files, inUse: true });
+    fleet = await LabFleet.up({ ...files, inUse: true, paths: true });
     preferLab(fleet.lab.id);
     endServer = serveRepository(fleet.lab, folder);
     for (const host of [MAC, WORKER]) {
@@ -124,13 +124,11 @@ onLab("a Mac with a password that leads", () => {
       );
     }
     await startOldFleet(fleet.lab, silent);
-    await fleet.setSecret("p2p:fleetSecret", "0123456789abcdef".repeat(4));
     const cache = await fillMonitoringCache(silent);
     await giveTemplates(fleet, join(cache, "share"), [WORKER]);
     symlinkSync(join(cache, "prometheus"), join(fleet.lab.directory.mirror(), "prometheus"));
     const settings = {
       source: { repository: REPOSITORY, commit: first },
-      paths: { enabled: true },
       ringrift: true,
       takeover: true,
       mirror: MIRROR,

@@ -40,8 +40,6 @@ export async function monitoringLab(
   const isUsed = (host: string) => only.includes(host);
   const files = smallLab(folder, { hosts: only, voters: VOTERS.filter(isUsed) });
   const fleet = await LabFleet.up({ ...files, with: services });
-  // The first Pulumi command creates the project, which contains the settings.
-  await fleet.setSecret("p2p:fleetSecret", "planted-fleet-secret-of-the-lab");
   for (const [provider, hosts] of Object.entries(PROVIDERS))
     for (const host of hosts.filter(isUsed)) fleet.edit(["hosts", host, "provider"], provider);
   for (const host of ["c1", "c2"].filter(isUsed)) {
@@ -54,7 +52,6 @@ export async function monitoringLab(
   fleet.configure("p2p:mirror", MIRROR);
   // A frozen daemon has to stay frozen until its alert was seen.
   fleet.configure("p2p:watchdog", "off");
-  fleet.configure("p2p:paths", { enabled: true });
   fleet.configure("p2p:monitoring", {
     prometheus: monitoringArchive(cache, "prometheus").pin,
     alertmanager: monitoringArchive(cache, "alertmanager").pin,

@@ -12,7 +12,7 @@ import { tailnetConfig } from "./tailnetStack";
 
 jest.setTimeout(900_000);
 
-const RELEASE = { version: "0.12.0", commit: "d82979b8" };
+const RELEASE = { version: "0.13.0", commit: "279fb5e1" };
 const HOSTS = ["g1", "h1", "h2"];
 
 onLab("a stack of the last release with a tailnet and tunnels", () => {
@@ -37,6 +37,8 @@ onLab("a stack of the last release with a tailnet and tunnels", () => {
       classes: { "vast-nodes": { days: 30 } },
       dns: { nameservers: ["192.0.2.53"], searchPaths: ["lab.example"] },
     });
+    // That release's `fleet init` wrote this. Without it, today's default would change the daemons' variables.
+    stack.config["p2p:ringrift"] = true;
   });
   afterAll(async () => {
     await (tailnet as TailnetLoopback | undefined)?.close();

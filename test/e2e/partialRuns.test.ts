@@ -33,8 +33,6 @@ let stack: CloudflareStack;
 beforeEach(async () => {
   stack = await CloudflareStack.start();
   await stack.simulateHosts();
-  stack.config["p2p:paths"] = { enabled: true };
-  stack.config["p2p:identitySecret"] = "0123456789abcdef".repeat(4);
   // Two voters never have a vote to spare.
   stack.config["p2p:allowQuorumLoss"] = true;
   await stack.mustUp();

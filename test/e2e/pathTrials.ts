@@ -23,7 +23,7 @@ export class PathTrials {
   async switchOn(settings: object = {}): Promise<void> {
     const { fleet } = this.mesh;
     await fleet.setSecret("p2p:identitySecret", SECRET);
-    fleet.configure("p2p:paths", { enabled: true, ...settings });
+    fleet.configure("p2p:paths", settings);
     fleet.edit(["p2p_discovery", "methods"], ["tailscale", "cloudflare"]);
   }
 

@@ -2,14 +2,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
-import { until } from "../../lab/fleet/until";
 import { onLab } from "../onLab";
 import { EDGE, tailnet } from "./cuts";
 import { lastRecap } from "./failedChecks";
 import { LabFleet } from "./labFleet";
 import { addContainer, MeshLab } from "./meshLab";
-import { joinThroughEntry } from "./newcomer";
 import { Observer, restarts, summary, withoutQuorum } from "./observer";
 import { PathTrials } from "./pathTrials";
 import { preferLab } from "./preferLab";
@@ -21,9 +18,6 @@ jest.setTimeout(1_800_000);
 
 const VOTERS = ["h1", "h2", "h3", "h4", "h5"];
 const HOSTS = [...VOTERS, "h6", "c1", "c2", "c3"];
-/** Belongs to no fleet until its owner lets it join. */
-const OUTSIDER = "x1";
-const FLEET_SECRET = "planted-fleet-secret-of-the-lab";
 
 onLab("paths between nine hosts", () => {
   let fleet: LabFleet;
@@ -47,8 +41,7 @@ onLab("paths between nine hosts", () => {
     const hosts = HOSTS.filter((host) => host !== "c3");
     const files = smallLab(folder, { hosts, voters: VOTERS });
     addContainer(files, "c3", "10.77.0.23");
-    addContainer(files, OUTSIDER, "10.77.0.24", { p2p_enabled: false });
-    fleet = await LabFleet.up({ ...files, with: ["tailnet", "cloudflare"] });
+    fleet = await LabFleet.up({ ...files, paths: false, with: ["tailnet", "cloudflare"] });
     preferLab(fleet.lab.id);
     mesh = new MeshLab(fleet, HOSTS, VOTERS);
     trials = new PathTrials(mesh);
@@ -115,40 +108,6 @@ onLab("paths between nine hosts", () => {
   it("never showed another address, another leader or a dead node", () =>
     trials.expectNothingSeen());
 
-  it("accept a machine that knows only the entry", async () => {
-    // Its stack cannot issue a certificate of this fleet.
-    await fleet.setSecret("p2p:fleetSecret", FLEET_SECRET);
-    fleet.configure("p2p:identity", "both");
-    await fleet.mustUp();
-    await joinThroughEntry(fleet, {
-      host: OUTSIDER,
-      entry: "https://p2p.fleet.example",
-      fleetSecret: FLEET_SECRET,
-      access: await fleet.on("h1", "cat /etc/ringrift/access-token.json"),
-    });
-    const peers = async (host: string) =>
-      Object.entries((await mesh.status(host))?.all_peers ?? {})
-        .filter(([, { is_alive }]) => is_alive)
-        .map(([name, peer]) => `${name} ${peer.host}:${peer.port}`)
-        .sort();
-    const own = `${OUTSIDER} ${loopbackAddress(hashNumber(OUTSIDER))}:8770`;
-    const sees = async () => (await peers(OUTSIDER)).length === HOSTS.length;
-    const isSeen = async (host: string) => (await peers(host)).includes(own);
-    const everybody = async () =>
-      (await sees()) && (await Promise.all(HOSTS.map(isSeen))).every(Boolean);
-    await until(everybody, 400_000, 2_000);
-    // No node is known by the entry's address, whichever node answered there.
-    expect(await peers(OUTSIDER)).toEqual(mesh.expectedAddresses);
-    for (const host of HOSTS)
-      expect([host, await isSeen(host), (await peers(host)).length]).toEqual([
-        host,
-        true,
-        HOSTS.length,
-      ]);
-    const follows = async () => (await mesh.status(OUTSIDER))?.leader_id === "h1";
-    expect(await until(follows, 120_000, 500)).toBe(true);
-  });
-
   it("let a host go without a restart of any other daemon", async () => {
     const others = HOSTS.filter((host) => host !== "c3");
     const before = await fleet.startTimes(others);
@@ -163,7 +122,6 @@ onLab("paths between nine hosts", () => {
     const others = HOSTS.filter((host) => host !== "c3");
     // Without forwarders the voters need reachable addresses of their own.
     fleet.edit(["p2p_discovery", "methods"], undefined);
-    fleet.configure("p2p:identity", "off");
     fleet.configure("p2p:paths", { enabled: false });
     expect(await watchedUp(others, "switched off")).not.toEqual([]);
     for (const host of others) expect([host, await mesh.summary(host)]).toEqual([host, undefined]);

@@ -54,7 +54,7 @@ onLab("paths", () => {
     const before = await trials.forwarders(FIRST);
     fleet.edit(["hosts", NEWCOMER, "status"], "ready");
     fleet.edit(["hosts", "h2", "p2p_public_host"], "10.77.0.112");
-    fleet.configure("p2p:paths", { enabled: true });
+    fleet.configure("p2p:paths", undefined);
     await fleet.mustUp();
     expect(await fleet.startTimes(FIRST)).toEqual(daemons);
     expect(await trials.forwarders(FIRST)).toEqual(before);

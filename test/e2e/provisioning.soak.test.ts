@@ -25,7 +25,7 @@ onLab("machines that start by themselves", () => {
     await lab.boot();
     fleet = lab.fleet;
     preferLab(fleet.lab.id);
-    await lab.converge("required");
+    await lab.converge();
   });
   afterAll(() => lab.down());
 

@@ -7,7 +7,6 @@ import { FIRST, GuestLab, MOST_SECONDS } from "./guestLab";
 import { type LabFleet } from "./labFleet";
 
 // Machines without any login: they have the start script, its variables as the provider sets them, and a checkout.
-// The fleet starts with p2p:identity both, for a script from before identities, and then runs at required.
 jest.setTimeout(1_800_000);
 
 const SECOND = "n1";
@@ -16,35 +15,16 @@ const MANY = ["m1", "m2"];
 onLab("machines that start by themselves", () => {
   const lab = new GuestLab({ containers: [SECOND, ...MANY] });
   let fleet: LabFleet;
-  let oldScript: string;
 
   beforeAll(async () => {
     await lab.boot();
     fleet = lab.fleet;
-    oldScript = await lab.command("outputs", "--format", "onstart", "--provider", "vast");
-    await lab.converge("both");
+    await lab.converge();
   });
   afterAll(() => lab.down());
 
   const secretFiles = async (host: string): Promise<string> =>
     (await fleet.lab.inside(host, ["ls", "/etc/ringrift"])).stdout;
-  const logs = (host: string, text: string) => {
-    const log = () => fleet.lab.inside(host, ["cat", "/var/log/p2p-node.log"]);
-    return until(async () => (await log()).stdout.includes(text), 120_000, 1_000);
-  };
-
-  it("serves a script from before identities with both, and refuses it with required", async () => {
-    await lab.start(FIRST, "4711002", oldScript);
-    await lab.joined(FIRST, "4711002");
-    expect(await secretFiles(FIRST)).toContain("fleet-secret\n");
-    expect(await secretFiles(FIRST)).not.toMatch(/identity|join|issuer/);
-    await fleet.lab.recreate(FIRST);
-    fleet.configure("p2p:identity", "required");
-    expect(await fleet.mustUp()).toContain("replace the start scripts");
-    await lab.start(FIRST, "4711002", oldScript);
-    expect(await logs(FIRST, "HTTP Error 410")).toBe(true);
-    await fleet.lab.recreate(FIRST);
-  });
 
   it("is healthy, connected, and listed by fleet status with its entry within two minutes", async () => {
     await lab.start(FIRST, "4711003");
@@ -52,7 +32,7 @@ onLab("machines that start by themselves", () => {
     const peer = (await lab.mesh.status("h1"))?.all_peers["vast-4711003"];
     expect(peer?.host).toBe(loopbackAddress(hashNumber("vast-4711003")));
     expect(await secretFiles(FIRST)).toContain("node-identity.pem\n");
-    expect(await secretFiles(FIRST)).not.toMatch(/fleet-secret|join|issuer/);
+    expect(await secretFiles(FIRST)).not.toMatch(/secret|join|issuer/);
     // The node may join the mesh through its tunnel before it has a tailnet address.
     let unmanaged: { node: string; entry: string }[] = [];
     const named = async () => {
@@ -123,7 +103,7 @@ onLab("machines that start by themselves", () => {
     const look =
       "cat > /run/needles; cat /proc/[0-9]*/cmdline /var/log/*.log /root/onstart.sh | grep -aFf /run/needles; rm /run/needles";
     const { stdout } = await fleet.lab.inside(FIRST, ["sh", "-c", look], {
-      input: `${secrets.join("\n")}\nplanted-fleet-secret\n`,
+      input: `${secrets.join("\n")}\nplanted-identity-secret\n`,
     });
     expect(stdout).toBe("");
   });

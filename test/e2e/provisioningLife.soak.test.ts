@@ -67,11 +67,11 @@ onLab("machines that come and go", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it("renames a host: it is the new node, nothing of the old name is left, and no other daemon restarts", async () => {
+  it("renames a host: it is the new node, nothing of the old name is left, and only the leader restarts for it", async () => {
     const entry = fleet.get(["hosts", "h5"]);
     fleet.edit(["hosts", "h5"], undefined);
     fleet.edit(["hosts", "h7"], entry);
-    expect(await restartedBy(HOSTS)).toEqual(["h5"]);
+    expect(await restartedBy(HOSTS)).toEqual(["h1", "h5"]);
     expect(await fleet.on("h5", "curl -s http://127.0.0.1:8770/health")).toContain('"h7"');
     expect(await standing()).toEqual(of("h1", "h2", "h3", "h4", "h7"));
   });

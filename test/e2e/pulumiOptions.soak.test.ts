@@ -36,7 +36,6 @@ onLab("Pulumi's options", () => {
     fleet = await LabFleet.up({ ...files, with: ["tailnet", "cloudflare"] });
     tailnet = new TailnetLab(fleet);
     await fleet.stopQuickly(["h1"]);
-    await fleet.setSecret("p2p:identitySecret", "planted-identity-secret-of-the-options-test");
     fleet.edit(["p2p_discovery", "methods"], ["tailscale", "cloudflare"]);
     // The only voter has to restart.
     fleet.environment = { P2P_ALLOW_QUORUM_LOSS: "true" };

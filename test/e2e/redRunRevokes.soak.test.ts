@@ -24,7 +24,6 @@ onLab("a fleet with a node that only the relay reaches", () => {
     stack.hosts["g1"] = { p2p_public_host: undefined, nat_blocked: true, p2p_methods: ["relay"] };
     stack.settings = { classes: { "vast-nodes": { days: 30 } } };
     stack.config = {
-      "p2p:identitySecret": "0123456789abcdef".repeat(4),
       "p2p:relay": "open",
       "p2p:source": sourceAt(1),
       "p2p:selfProvisioning": selfProvisioning,

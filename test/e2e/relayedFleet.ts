@@ -47,7 +47,6 @@ export class RelayedFleet {
     fleet.edit(["hosts", "c2", "relay_primary"], "h2");
     fleet.edit(["hosts", "c2", "relay_secondary"], "h1");
     await this.lab.cut();
-    await fleet.setSecret("p2p:identitySecret", "planted-identity-secret-of-the-lab");
     fleet.configure("p2p:relay", "on");
     await fleet.stopQuickly(hosts);
     await fleet.mustUp();

@@ -52,6 +52,8 @@ export class ReleasedTailnet {
     await this.sh(`npm install ${this.packageIn("old")}`);
 
     this.configure({ ...config, "p2p:takeover": true, "p2p:paths": { enabled: true } });
+    // This was those releases' default. Today's would change the daemons' variables.
+    this.configure({ "p2p:ringrift": false });
     this.project.edit(INVENTORY, ["hosts", "x1", "p2p_enabled"], true);
     await this.sh("npx fleet secrets --stack prod");
     await this.joinByHand("x1");

@@ -132,8 +132,6 @@ export class ReleasesLab {
         `rm -rf ${CHECKOUT}; printf '[filter "slow"]\\nsmudge = /srv/smudge\\n' >> /etc/gitconfig`,
       );
     }
-    // The first command creates the stack's settings file.
-    await this.fleet.pulumi("stack", "ls");
     this.fleet.configure("p2p:rollout", { soakSeconds: SOAK_SECONDS });
     this.select("first");
     await this.fleet.mustUp();

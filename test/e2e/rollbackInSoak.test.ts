@@ -43,10 +43,7 @@ onLab("a rollback in the middle of a soak", () => {
     jobs = new NotedJobs(fleet, folder);
     endServer = serveRepository(fleet.lab, folder);
     for (const host of HOSTS) await fleet.on(host, "rm -r ringrift");
-    await fleet.setSecret("p2p:identitySecret", "0123456789abcdef".repeat(4));
     fleet.configure("p2p:source", { repository: REPOSITORY, commit: jobs.commit("First") });
-    fleet.configure("p2p:paths", { enabled: true });
-    fleet.configure("p2p:busyWorkers", "drain");
     fleet.configure("p2p:allowQuorumLoss", true);
     fleet.configure("p2p:rollout", { soakSeconds: 2 });
     fleet.configure("p2p:env", JOB_SETTINGS);

@@ -68,8 +68,6 @@ export class RunnersLab {
       await this.sh(host, "printf '[safe]\\ndirectory = *\\n' >> /etc/gitconfig");
       await this.fleet.on(host, "rm -rf ~/ringrift /workspace/ringrift");
     }
-    // The first command creates the stack's settings file.
-    await this.fleet.pulumi("stack", "ls");
     this.fleet.configure("p2p:rollout", { soakSeconds: 1 });
     this.fleet.configure("p2p:allowQuorumLoss", true);
     this.select("first");

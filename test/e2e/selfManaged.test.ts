@@ -15,7 +15,6 @@ import { smallLab } from "./smallLab";
 /** h4 leads, and runs its daemon as ubuntu. */
 const HOSTS = ["h2", "h4", "c1"];
 const MODEL = "/home/ubuntu/ringrift/ai-service/models/candidate_square8_2p.pth";
-const SECRET = randomBytes(32).toString("hex");
 const IDENTITY = randomBytes(32).toString("hex");
 const TOKEN = randomBytes(32).toString("hex");
 
@@ -60,10 +59,10 @@ onLab("a self-managed leader", () => {
     fleet.edit(["elo_sync"], undefined);
     fleet.edit(["hosts", "h4", "role"], "coordinator");
     fleet.edit(["hosts", "h4", "p2p_managed"], false);
-    await fleet.setSecret("p2p:fleetSecret", SECRET);
     await fleet.setSecret("p2p:clusterToken", TOKEN);
     await fleet.setSecret("p2p:identitySecret", IDENTITY);
-    fleet.configure("p2p:identity", "required");
+    // The lab queues its jobs without the token.
+    fleet.configure("p2p:requireAuth", false);
     fleet.configure("p2p:relay", "on");
     const idle = { command: "sleep 86399", hosts: "leader", startSeconds: 1 };
     fleet.configure("p2p:services", { idle });
@@ -80,7 +79,7 @@ onLab("a self-managed leader", () => {
     expect(await atConsole("test -e /opt/ringrift-p2p")).toBe("exit 1");
     const outputs = await fleet.outputs();
     expect(outputs).toMatchObject({ nodeFolders: "[secret]", hosts: { h4: { action: "member" } } });
-    for (const secret of [SECRET, IDENTITY, TOKEN, "PRIVATE KEY"])
+    for (const secret of [IDENTITY, TOKEN, "PRIVATE KEY"])
       expect(JSON.stringify([outputs, fleet.said])).not.toContain(secret);
   });
 

@@ -1,6 +1,5 @@
 /** `p2p:services` through changes, restarts and moves of the leader. */
 
-import { randomBytes } from "node:crypto";
 import { until } from "../../lab/fleet/until";
 import { onLab } from "../onLab";
 import { type LabFleet } from "./labFleet";
@@ -17,8 +16,6 @@ onLab("the team's services", () => {
   beforeAll(async () => {
     await lab.boot();
     fleet = lab.fleet;
-    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
-    fleet.configure("p2p:paths", { enabled: true });
     await fleet.mustUp();
   });
   afterAll(() => lab.down());

@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type LabOptions } from "../../lab/fleet/options";
 import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { type SmallLab, smallLab } from "./smallLab";
@@ -16,7 +17,7 @@ export type SharedLab = () => LabFleet;
  */
 export function withSharedLab(
   title: string,
-  lab: SmallLab,
+  { paths, ...lab }: SmallLab & Pick<LabOptions, "paths">,
   define: (lab: SharedLab) => void,
 ): void {
   onLab(title, () => {
@@ -24,7 +25,7 @@ export function withSharedLab(
     let fleet: LabFleet;
     beforeAll(async () => {
       folder = mkdtempSync(join(tmpdir(), "shared-lab-"));
-      fleet = await LabFleet.up(smallLab(folder, lab));
+      fleet = await LabFleet.up({ ...smallLab(folder, lab), paths });
       await fleet.stopQuickly(lab.hosts);
     });
     afterAll(async () => {

@@ -104,7 +104,6 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
     expect({ code: taken.code, stderr: taken.stderr }).toEqual({ code: 0, stderr: "" });
     // The only voter is restarted, which a run does not do by default.
     fleet.environment = { P2P_ALLOW_QUORUM_LOSS: "true" };
-    await fleet.pulumi("stack", "ls");
     fleet.configure("p2p:packageIndex", "/srv/wheels");
     fleet.configure("p2p:rollout", { soakSeconds: 0 });
   });

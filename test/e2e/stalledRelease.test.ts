@@ -108,7 +108,6 @@ onLab("a commit with a fault that ends no process", () => {
     preferLab(fleet.lab.id);
     endServer = serveRepository(fleet.lab, folder);
     for (const host of [MAC, WORKER]) await fleet.on(host, "rm -r ringrift");
-    await fleet.setSecret("p2p:fleetSecret", "0123456789abcdef".repeat(4));
     await fleet.setSecret("p2p:secretEnv", JSON.stringify({ PLANTED: SECRET }));
     fleet.configure("p2p:source", { repository: REPOSITORY, commit: commit("Good") });
     fleet.configure("p2p:relay", "on");

@@ -100,9 +100,10 @@ export class StandInFleet {
     const text = stringify(this.inventory(ports));
     const file = join(this.#folder, "hosts.yaml");
     writeFileSync(file, text);
-    // Minimal hosts: without our firewall, the watchdog, a copy of the inventory, or the files that withhold providers.
+    // Minimal hosts: without forwarders, our firewall, the watchdog, a copy of the inventory, or the files that withhold providers.
     const config = {
       "p2p:inventory": file,
+      "p2p:paths": { enabled: false },
       "p2p:firewall": "off",
       "p2p:inventoryCopy": "none",
       "p2p:watchdog": "off",

@@ -1,6 +1,5 @@
 /** Moves with a standby, on systemd (h1, h2) and on our own supervisord (c2). */
 
-import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -40,8 +39,6 @@ onLab("the standby", () => {
       await fleet.on(host, `cat > ${checkout(host)}/rate.py <<'END'\n${LOOP}\nEND`);
     fleet.edit(["hosts", "c2", "p2p_public_host"], fleet.lab.machine("c2").address);
     fleet.edit(["hosts", "c2", "p2p_public_port"], 8779);
-    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
-    fleet.configure("p2p:paths", { enabled: true });
     fleet.configure("p2p:standby", { host: "c2", interval: 5 });
     const rate = { command: "python rate.py", hosts: "leader", startSeconds: 1 };
     fleet.configure("p2p:services", { rate });

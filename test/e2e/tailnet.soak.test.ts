@@ -43,10 +43,14 @@ onLab("a tailnet with faults", () => {
       );
       const pairs = HOSTS.map((to, index) => [HOSTS[(index + 1) % 4] ?? "", to] as const);
       for (const [from, to] of pairs)
-        expect({ what, to, node: await tailnet.healthOf(from, addresses[to] ?? "") }).toEqual({
+        expect({
           what,
           to,
-          node: to,
+          isReached: await tailnet.reachesForwarder(from, addresses[to] ?? ""),
+        }).toEqual({
+          what,
+          to,
+          isReached: true,
         });
     }
     const preview = await fleet.pulumi("preview", "--expect-no-changes");
@@ -123,7 +127,7 @@ onLab("a tailnet with faults", () => {
       expect(await standing(others)).toEqual(before);
       await fleet.mustUp();
       const { c2 } = await tailnet.addresses();
-      expect(await tailnet.healthOf("h1", c2 ?? "")).toBe("c2");
+      expect(await tailnet.reachesForwarder("h1", c2 ?? "")).toBe(true);
       expect(await standing(others)).toEqual(before);
     });
   });
@@ -153,7 +157,7 @@ onLab("a tailnet with faults", () => {
     const days = (Date.parse(told.classKeys[0]?.expires ?? "") - Date.now()) / 86_400_000;
     expect(Math.round(days)).toBe(30);
     const { h3 } = await tailnet.addresses();
-    expect(await tailnet.healthOf("c1", h3 ?? "")).toBe("h3");
+    expect(await tailnet.reachesForwarder("c1", h3 ?? "")).toBe(true);
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
   });
 

@@ -99,25 +99,26 @@ describeUnless(obstacle)(`a tailnet on a lab`, () => {
     expect(await fleet.mustUp()).toMatch(NOTHING);
   });
 
-  it("lets each kind of host reach every daemon, also after restarts, but no SSH; an outsider reaches nothing", async () => {
+  it("lets each kind of host reach every forwarder, also after restarts, but no daemon and no SSH; an outsider reaches nothing", async () => {
     await tailnet.joinByHand("x1");
     const devices = await tailnet.devices();
     const everyone = (from: readonly string[], port: number) =>
       from.flatMap((one) => HOSTS.filter((to) => to !== one).map((to) => [one, to, port] as const));
     const closed = [
       ...everyone(["h1", "c1", "c2", "x1"], 22),
-      ...everyone(["x1"], 8770),
+      ...everyone(["x1"], 8779),
+      ...everyone(["c1", "x1"], 8770),
       ...everyone(["c1"], 8771),
       ...everyone(["c1"], 8772),
     ];
     const at = (name: string, family: number) => devices[name]?.addresses[family] ?? "";
     const table = async (): Promise<void> => {
-      // The daemon on a machine listens on IPv4 only, so only closed ports are checked over both families.
-      for (const [from, to] of everyone(["h1", "c1", "c2"], 8770))
-        expect({ from, to, node: await tailnet.healthOf(from, at(to, 0)) }).toEqual({
+      // The forwarder on a machine may listen on IPv4 only, so only closed ports are checked over both families.
+      for (const [from, to] of everyone(["h1", "c1", "c2"], 8779))
+        expect({ from, to, isReached: await tailnet.reachesForwarder(from, at(to, 0)) }).toEqual({
           from,
           to,
-          node: to,
+          isReached: true,
         });
       const asked = closed.flatMap((one) => [0, 1].map((family) => ({ one, family })));
       const reached = await Promise.all(
@@ -130,7 +131,7 @@ describeUnless(obstacle)(`a tailnet on a lab`, () => {
     await table();
     await Promise.all(["h2", "c1", "c2"].map((host) => fleet.lab.restart(host)));
     await table();
-    expect(await tailnet.healthOf("h2", at("h1", 0))).toBe("h1");
+    expect(await tailnet.reachesForwarder("h2", at("h1", 0))).toBe(true);
   });
 
   it("leaves no key on a host, in a process, a journal, the output or the state", async () => {
@@ -171,7 +172,7 @@ describeUnless(obstacle)(`a tailnet on a lab`, () => {
     );
     expect(await standing(["h1", "h2", "c2"])).toEqual(before);
     const { c1 } = await tailnet.addresses();
-    expect(await tailnet.healthOf("h1", c1 ?? "")).toBe("c1");
+    expect(await tailnet.reachesForwarder("h1", c1 ?? "")).toBe(true);
   });
 
   it("finds no change after that, although the policy was reformatted and got a rule by hand", async () => {

@@ -202,15 +202,14 @@ export class TailnetLab {
     return code === 0 || code === 1;
   }
 
-  /** Node id in the /health response at that address; null after a timeout. */
-  async healthOf(from: string, address: string, seconds = 300): Promise<string | null> {
+  /** Waits until a host reaches the forwarder at a tailnet address, which refuses it for lack of a certificate. */
+  async reachesForwarder(from: string, address: string, seconds = 300): Promise<boolean> {
     const proxy = from.startsWith("c") ? "-x socks5h://localhost:1055" : "";
     const end = Date.now() + seconds * 1000;
     for (;;) {
-      const command = `curl -s -g -m 10 ${proxy} '${urlOf(address, 8770)}'`;
-      const { code, stdout } = await this.fleet.lab.inside(from, ["sh", "-c", command]);
-      if (code === 0) return (JSON.parse(stdout) as { node_id: string }).node_id;
-      if (Date.now() >= end) return null;
+      const command = `curl -s -g -m 10 -o /dev/null -w '%{http_code}' ${proxy} '${urlOf(address, 8779)}'`;
+      if ((await this.fleet.lab.inside(from, ["sh", "-c", command])).stdout === "401") return true;
+      if (Date.now() >= end) return false;
       await new Promise((resolve) => setTimeout(resolve, 500));
     }
   }

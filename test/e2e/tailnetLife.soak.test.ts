@@ -56,7 +56,9 @@ describeUnless(obstacle)("the life of a tailnet on a lab", () => {
     await tailnet.request("POST", DNS, JSON.stringify(THEIR_DNS));
     // There is only one voter.
     fleet.environment = { P2P_ALLOW_QUORUM_LOSS: "true" };
-    await fleet.pulumi("config");
+    // The container keeps a path while its tailscaled is broken, and after the tailnet is turned off.
+    fleet.edit(["hosts", "c1", "p2p_public_host"], fleet.lab.machine("c1").address);
+    fleet.edit(["hosts", "c1", "p2p_public_port"], 8779);
     settings(LIVING);
     await fleet.mustUp();
   });

@@ -107,7 +107,7 @@ onLab("what a stack makes at Tailscale", () => {
     expect(preview).toMatch(/come \(\+\)\n +- everybody → everybody: all ports\n/);
     await stack.mustUp();
     expect(await dns()).toEqual(edited);
-    expect(await ask("GET", "/acl")).toContain("tcp:8770");
+    expect(await ask("GET", "/acl")).toContain("tcp:8779");
     await hasNothingToDo();
   });
 
@@ -116,7 +116,7 @@ onLab("what a stack makes at Tailscale", () => {
     const theirs = written.replace('"grants": [', `"grants": [\n    ${THEIR_RULE},`);
     const withTags = theirs.replace('"tagOwners": {', '"tagOwners": {"tag:db": [], ');
     const policy = withTags.replace("{", '{"groups": {"group:ops": []},');
-    const withoutOurs = policy.replace(/^.*tcp:8770.*\n/gm, "");
+    const withoutOurs = policy.replace(/^.*tcp:8779.*\n/gm, "");
     expect(withoutOurs).not.toBe(policy);
     await ask("POST", "/acl", withoutOurs.replace(/"tests": \[[^]*?\n {2}\],\n/, ""));
     const [key] = await ours();
@@ -127,7 +127,7 @@ onLab("what a stack makes at Tailscale", () => {
     expect(preview).toContain("searchPaths none → lab.example");
     await must("up", "--yes", "--skip-preview", "--plan", plan());
     expect(await ask("GET", "/acl")).toContain(THEIR_RULE);
-    expect(await ask("GET", "/acl")).toContain("tcp:8770");
+    expect(await ask("GET", "/acl")).toContain("tcp:8779");
     expect(await ours()).toHaveLength(1);
     expect(await dns()).toMatchObject({ searchPaths: ["lab.example"] });
     await hasNothingToDo();

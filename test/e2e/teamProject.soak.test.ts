@@ -68,6 +68,8 @@ onLab("a team's project", () => {
     project = await TeamProject.make(lab, folder);
     project.environment = SERVICES;
     for (const host of DEAD) project.edit(INVENTORY, ["hosts", host, "p2p_enabled"], false);
+    // The released version's hosts have no forwarders.
+    project.edit(SETTINGS, ["config", "p2p:paths"], { enabled: false });
     project.write("index.js", PROGRAM);
     project.write("extras.js", EXTRAS);
   });

@@ -43,16 +43,8 @@ export class TeamProject {
       if (key !== "p2p:inventory") project.edit(`Pulumi.${STACK}.yaml`, ["config", key], value);
     // The released version finds its stacks under this name.
     project.edit("Pulumi.yaml", ["name"], "p2p");
-    // It knows none of these settings. The tutorial's test runs with them.
-    for (const name of [
-      "ringrift",
-      "onboarding",
-      "voterRestarts",
-      "busyWorkers",
-      "daemonPaths",
-      "observer",
-    ])
-      project.edit(`Pulumi.${STACK}.yaml`, ["config", `p2p:${name}`], undefined);
+    // It does not know this setting. The tutorial's test runs with it.
+    project.edit(`Pulumi.${STACK}.yaml`, ["config", "p2p:ringrift"], undefined);
     mkdirSync(join(folder, "state"));
     await project.must("pulumi", "stack", "init", STACK);
     return project;

@@ -2,7 +2,7 @@ import { createHmac } from "node:crypto";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
-import { expectWaves, HOSTS, ONE_EACH, PATHS, REFUSED, TokenFleet } from "./tokenFleet";
+import { expectWaves, HOSTS, ONE_EACH, REFUSED, TokenFleet } from "./tokenFleet";
 
 const why = whyNoLab(machineFacts());
 const title = "the cluster token";
@@ -17,7 +17,7 @@ describeUnless(why)(`${title}, behind path forwarders`, () => {
   let tokens: TokenFleet;
   let fleet: LabFleet;
   beforeAll(async () => {
-    tokens = await TokenFleet.up("behind forwarders", { ...PATHS, "p2p:requireAuth": true });
+    tokens = await TokenFleet.up("behind forwarders", { "p2p:requireAuth": true });
     fleet = tokens.fleet;
   });
   afterAll(() => (fleet as LabFleet | undefined)?.lab.down());

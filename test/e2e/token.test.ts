@@ -1,7 +1,7 @@
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
-import { expectWaves, HOSTS, ONE_EACH, PATHS, REFUSED, TokenFleet } from "./tokenFleet";
+import { expectWaves, HOSTS, ONE_EACH, REFUSED, TokenFleet } from "./tokenFleet";
 
 // The stand-in daemon refuses requests as the real one does; how long the real one takes after a restart to report its
 // peers as alive again is not covered.
@@ -16,7 +16,7 @@ describeUnless(why)(`${title}, behind path forwarders`, () => {
   let tokens: TokenFleet;
   let fleet: LabFleet;
   beforeAll(async () => {
-    tokens = await TokenFleet.up("behind forwarders", PATHS);
+    tokens = await TokenFleet.up("behind forwarders", { "p2p:requireAuth": false });
     fleet = tokens.fleet;
   });
   afterAll(() => (fleet as LabFleet | undefined)?.lab.down());
@@ -32,7 +32,7 @@ describeUnless(why)(`${title}, behind path forwarders`, () => {
     expect(seen.restarts).toEqual(ONE_EACH);
     expect(await tokens.posts()).toEqual(REFUSED);
     expect(await tokens.posts("planted-first-token")).not.toContain("refused");
-    // 8770 listens on loopback only, and the forwarder requires the fleet's secret.
+    // 8770 listens on loopback only, and the forwarder requires a certificate.
     expect(await tokens.strangers(8770)).toEqual(HOSTS.map(() => "000"));
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
   });

@@ -24,9 +24,8 @@ export class TokenFleet {
     });
     const tokens = new TokenFleet(fleet, name);
     await fleet.stopQuickly(HOSTS);
-    await fleet.setSecret("p2p:fleetSecret", "planted-fleet-secret");
-    await fleet.setSecret("p2p:clusterToken", "planted-first-token");
     for (const [key, value] of Object.entries(settings)) fleet.configure(key, value);
+    await fleet.setSecret("p2p:clusterToken", "planted-first-token");
     await fleet.mustUp();
     await tokens.meet();
     return tokens;
@@ -96,4 +95,3 @@ export function expectWaves({ lost, mostAway, withoutQuorum }: Watched): void {
   expect(mostAway).toBeLessThanOrEqual(1);
 }
 export const ONE_EACH = Object.fromEntries(HOSTS.map((host) => [host, 1]));
-export const PATHS = { "p2p:paths": { enabled: true } };

@@ -1,6 +1,5 @@
 /** Games, models and training data between a machine and a container that can only dial out. */
 
-import { randomBytes } from "node:crypto";
 import { parse } from "yaml";
 import { type LabFleet } from "./labFleet";
 import { type SharedLab } from "./sharedLab";
@@ -15,7 +14,7 @@ interface Copy {
 
 const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
 
-/** Needs h4 and c2, not yet deployed; leaves them converged, with h4 as the leader and relay. */
+/** Needs h4 and c2, not yet deployed and without forwarders; leaves them converged, with h4 as the leader and relay. */
 export function transferTests(lab: SharedLab): void {
   let fleet: LabFleet;
   let copy: Copy;
@@ -55,8 +54,10 @@ export function transferTests(lab: SharedLab): void {
   });
 
   it("shows the new access in preview, and sets it up in one run", async () => {
-    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
+    fleet.configure("p2p:paths", undefined);
     fleet.configure("p2p:relay", "on");
+    // No rule of the preset may copy the files that these tests fetch.
+    fleet.configure("p2p:ringrift", false);
     const { stdout } = await fleet.pulumi("preview");
     expect(oneLine(stdout)).toContain("other nodes may read /root/ringrift/ai-service/models and");
     const printed = oneLine(await fleet.mustUp());

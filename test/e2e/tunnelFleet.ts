@@ -8,8 +8,8 @@ export const VOTERS = ["h1", "h2"];
 export const NOTHING = /Resources:\n\s+\d+ unchanged\n/;
 export const url = (name: string): string => `https://${name}.${ZONE}/health`;
 
-export const bootTunnelLab = (): Promise<TunnelLab> =>
-  TunnelLab.up({ hosts: NODES, voters: VOTERS });
+export const bootTunnelLab = (paths = true): Promise<TunnelLab> =>
+  TunnelLab.up({ hosts: NODES, voters: VOTERS }, paths);
 
 /** Runs the first `up`, and gives the voters the test client. */
 export async function startTunnels(lab: TunnelLab): Promise<void> {

@@ -33,9 +33,9 @@ export class TunnelLab {
     private readonly folder: string,
   ) {}
 
-  static async up(hosts: SmallLab): Promise<TunnelLab> {
+  static async up(hosts: SmallLab, paths = true): Promise<TunnelLab> {
     const folder = mkdtempSync(join(tmpdir(), "p2p-tunnels-"));
-    const fleet = await LabFleet.up({ ...smallLab(folder, hosts), with: ["cloudflare"] });
+    const fleet = await LabFleet.up({ ...smallLab(folder, hosts), paths, with: ["cloudflare"] });
     const cloudflare = fleet.lab.cloudflare();
     if (!cloudflare) throw new Error("the lab has no Cloudflare");
     return new TunnelLab(fleet, cloudflare, folder);

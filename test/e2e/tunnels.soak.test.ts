@@ -1,19 +1,31 @@
 import { randomBytes } from "node:crypto";
 import { onLab } from "../onLab";
-import { bootTunnelLab, isSettled, startTunnels, url, ZONE } from "./tunnelFleet";
+import { bootTunnelLab, isSettled, NODES, startTunnels, url, VOTERS, ZONE } from "./tunnelFleet";
 import { type TunnelLab } from "./tunnelLab";
 
-onLab("tunnels on a lab", () => {
+onLab("tunnels without forwarders", () => {
   let lab: TunnelLab;
   const fleet = () => lab.fleet;
 
   beforeAll(async () => {
-    lab = await bootTunnelLab();
+    lab = await bootTunnelLab(false);
     await startTunnels(lab);
   });
 
   afterAll(async () => {
     await (lab as TunnelLab | undefined)?.down();
+  });
+
+  it("lead each name to its own node, also in a bare container, and the entry to a voter", async () => {
+    const answers = await Promise.all(NODES.map((node) => lab.answers("h1", url(node), 200)));
+    expect(answers).toEqual(NODES.map((node) => ({ [node]: 200 })));
+    const entry = await lab.answers("h1", url("p2p"), 40);
+    expect(Object.keys(entry).filter((node) => !VOTERS.includes(node))).toEqual([]);
+  });
+
+  it("allow only the P2P protocol's URL paths", async () => {
+    const admin = `https://h2.${ZONE}/admin/clear_nat_blocked`;
+    expect(await lab.answers("h1", admin)).toEqual({ "404": 1 });
   });
 
   it("accept every request while the service token is rotated", async () => {

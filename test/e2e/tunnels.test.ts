@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../lab/fleet/until";
 import { onLab } from "../onLab";
+import { MeshLab } from "./meshLab";
 import {
   bootTunnelLab,
   isSettled,
@@ -17,6 +18,9 @@ import { type TunnelLab } from "./tunnelLab";
 // Not covered: the real Cloudflare; its API, edge and DNS are stand-ins here.
 
 jest.setTimeout(900_000);
+
+/** A forwarder answers the test client so, because that has no certificate. */
+const UP = "401";
 
 onLab("tunnels on a lab", () => {
   let lab: TunnelLab;
@@ -55,17 +59,20 @@ onLab("tunnels on a lab", () => {
     expect(await fleet().mustUp()).toMatch(NOTHING);
   });
 
-  it("lead each name to its own node, also in a bare container, and the entry to a voter", async () => {
-    const answers = await Promise.all(NODES.map((node) => lab.answers("h1", url(node), 200)));
-    expect(answers).toEqual(NODES.map((node) => ({ [node]: 200 })));
-    const entry = await lab.answers("h1", url("p2p"), 40);
-    expect(Object.keys(entry).filter((node) => !VOTERS.includes(node))).toEqual([]);
+  it("lead each name to its own node, also in a bare container, and the entry to a forwarder", async () => {
+    const mesh = new MeshLab(fleet(), NODES, VOTERS);
+    await mesh.learnAddresses();
+    // A forwarder uses a path only if the node at its end has the expected certificate.
+    expect(await mesh.allOn("cloudflare")).toBe(true);
+    const container = `http://${mesh.loopback["c2"]}:8770/health`;
+    expect(await mesh.get("h1", container)).toMatchObject({ node_id: "c2" });
+    expect(await lab.answers("h1", url("p2p"), 40)).toEqual({ [UP]: 40 });
   });
 
-  it("reject requests without the token, and allow only the P2P protocol's URL paths", async () => {
+  it("reject requests without the token, and those without a certificate", async () => {
     expect(await lab.answers("h1", url("h2"), 3, "none")).toEqual({ "403": 3 });
     const admin = `https://h2.${ZONE}/admin/clear_nat_blocked`;
-    expect(await lab.answers("h1", admin)).toEqual({ "404": 1 });
+    expect(await lab.answers("h1", admin)).toEqual({ [UP]: 1 });
     const known = `h2.${ZONE}`;
     expect(await lab.answers("h1", url("nobody"), 1, "token", known)).toEqual({ "404": 1 });
     // Nodes are not reachable by name on any other port, and from the network only over SSH.
@@ -91,11 +98,11 @@ onLab("tunnels on a lab", () => {
   it("fail for one name only when a connector stops; the next up starts it again", async () => {
     await systemctl("h1", "stop", "cloudflared");
     await systemctl("h1", "stop", "entry");
-    await answering({ h1: "530", h2: "h2", c2: "c2", p2p: "h2" });
+    await answering({ h1: "530", h2: UP, c2: UP, p2p: UP });
     const preview = await fleet().pulumi("preview");
     expect(preview.stdout).toMatch(/cloudflared/);
     await fleet().mustUp();
-    await answering({ h1: "h1", h2: "h2" });
+    await answering({ h1: UP, h2: UP });
     expect(await isSettled(lab)).toBe(true);
   });
 
@@ -150,7 +157,7 @@ onLab("tunnels on a lab", () => {
     const started = await fleet().startTimes(VOTERS);
     await plainDestroy();
     expect(await fleet().mustUp()).toContain("Fleet: green");
-    await answering({ h1: "h1", h2: "h2" });
+    await answering({ h1: UP, h2: UP });
     expect(await lab.answers("h1", url("h2"), 3, "none")).toEqual({ "403": 3 });
     expect(await fleet().startTimes(VOTERS)).toEqual(started);
   });

@@ -61,9 +61,6 @@ onLab("a rollout in groups", () => {
 
   beforeAll(async () => {
     fleet = await LabFleet.up(writeLab(folder));
-    await fleet.setSecret("p2p:identitySecret", "0123456789abcdef".repeat(4));
-    fleet.configure("p2p:paths", { enabled: true });
-    fleet.configure("p2p:voterRestarts", "groups");
     fleet.edit(["hosts", WORKER, "p2p_env"], { RINGRIFT_STANDIN_CLAIM_SECONDS: "1" });
     setEnvironment();
     await fleet.mustUp();

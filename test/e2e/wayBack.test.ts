@@ -54,7 +54,7 @@ describe("a stack of a newer format", () => {
     symlinkSync(join(projectRoot(), "node_modules/@pulumi"), join(folder, "node_modules/@pulumi"));
     symlinkSync(projectRoot(), join(files, "package"));
     // The example's host has no pinned key, which counts as unreachable.
-    await must(`npm install ${join(files, "package")}; pulumi stack init prod
+    await must(`npm install ${join(files, "package")}; pulumi stack init prod; npx fleet secrets
       pulumi config set --path p2p:policy.maxUnreachable 100%; npx fleet up; ${COMMIT_ALL}`);
     upgraded = await must(`npx fleet upgrade ${join(files, "package")}`);
 

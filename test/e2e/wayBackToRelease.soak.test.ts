@@ -39,6 +39,8 @@ describeUnless(why)(`the way back to ${RELEASE}`, () => {
     const [leader, worker] = await Promise.all(HOSTS.map((host) => fleet.startedAt(host)));
     // The release's own command saves nothing.
     const whole = await sh(`npx fleet upgrade ${packageIn("new")}`);
+    // Today's default would change every daemon's variables.
+    project.edit(SETTINGS, ["config", "p2p:ringrift"], false);
     upgraded = await sh(`npx fleet upgrade ${packageIn("new")}`);
     // The number of progress lines depends on the machine's speed.
     const lines = (text: string) => text.split("\n").filter((one) => !/^\[\d+ s]/.test(one)).length;

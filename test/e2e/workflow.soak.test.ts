@@ -101,7 +101,8 @@ onLab("the workflow on a lab", () => {
       npm_config_audit: "false",
       npm_config_update_notifier: "false",
     };
-    await sh(`'${pulumi}' stack init prod`, { ...env, ...vars, ...secrets, HOME: top });
+    const secret = `'${pulumi}' config set --secret p2p:identitySecret ${"i".repeat(64)}`;
+    await sh(`'${pulumi}' stack init prod; ${secret}`, { ...env, ...vars, ...secrets, HOME: top });
     repository = {
       folder,
       github,

@@ -17,7 +17,8 @@ import { packInto } from "./installed";
 const folder = mkdtempSync(join(tmpdir(), "own-sdk-"));
 const isNewNode = Number.parseInt(process.versions.node) >= 24;
 const newNode = isNewNode ? join(process.execPath, "../..") : fromCondaForge("nodejs", "24");
-const FLEET = 'new Fleet("a", { inventory: "hosts.yaml", probe: "off" })';
+const FLEET =
+  'new Fleet("a", { inventory: "hosts.yaml", probe: "off", identitySecret: "i".repeat(64) })';
 
 let tarball: string;
 let pulumi: string;

@@ -54,7 +54,6 @@ export class Pair {
       diskSize: 81_920,
       ...options,
       settings: {
-        "p2p:busyWorkers": "drain",
         "p2p:healthSeconds": 400,
         "p2p:allowQuorumLoss": true,
         ...options.settings,
