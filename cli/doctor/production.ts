@@ -275,13 +275,15 @@ function failover(situation: ProductionStack): Check {
     return skipped("failover", "failover is off until passes of fleet repair run");
   if (given?.fence)
     return ok("failover", "the standby replaces a lost leader, with one training loop at most");
-  const fence = `${SET} --path p2p:failover.fence true`;
   if (!given)
-    return failed("failover", "nothing replaces a lost leader", commands(situation, fence, UP));
+    return failed(
+      "failover",
+      "nothing replaces a lost leader",
+      commands(situation, `${SET} p2p:failover true`, UP),
+    );
   return failed(
     "failover",
     "a leader that is cut off goes on training beside its successor",
-    // `--path` cannot add a key to the value `on`.
-    commands(situation, `${SET} p2p:failover '${JSON.stringify({ ...given, fence: true })}'`, UP),
+    commands(situation, `${SET} --path p2p:failover.fence true`, UP),
   );
 }

@@ -88,7 +88,8 @@ export function stackSettings(isReal: boolean): Record<string, unknown> {
       : { "p2p:services": { [LOOP_NAME]: { startSeconds: 2 } } }),
     "p2p:standby": { host: STANDBY, interval: 2 * interval },
     "p2p:repair": true,
-    "p2p:failover": { afterSeconds: isReal ? 60 : 15 },
+    // A fence needs a minute at least, which the stand-in's quick round does not wait for.
+    "p2p:failover": isReal ? { afterSeconds: 60 } : { afterSeconds: 15, fence: false },
   };
 }
 

@@ -23,7 +23,7 @@ const COMPLETE = {
   standby: "h2",
   monitoring: { prometheus: pin("3.5.3"), alertmanager: pin("0.30.0") },
   repair: "on",
-  failover: { fence: true },
+  failover: "on",
   identitySecret: "s",
   cloudflareSecret: "s",
   slackWebhook: "s",
@@ -106,8 +106,8 @@ it.each([
 });
 
 it("asks for the fence, and keeps the failover's other keys", () => {
-  const [found] = lacks({ ...COMPLETE, failover: { afterSeconds: 600 } });
-  expect(found?.fix).toMatch(/p2p:failover '{.*"afterSeconds":600,.*"fence":true/);
+  const [found] = lacks({ ...COMPLETE, failover: { afterSeconds: 600, fence: false } });
+  expect(found?.fix).toContain("--path p2p:failover.fence true");
 });
 
 it("counts only a pass that could have acted, by the notes on the hosts", async () => {

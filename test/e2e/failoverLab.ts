@@ -35,7 +35,8 @@ export class FailoverLab {
       "p2p:paths": { probeSeconds: 2 },
       "p2p:standby": { host: "h2", interval: 5, maxAge: 120 },
       "p2p:repair": true,
-      "p2p:failover": { afterSeconds: AFTER_SECONDS },
+      // A fence needs a minute at least; failoverFence.soak.test.ts waits that long.
+      "p2p:failover": { afterSeconds: AFTER_SECONDS, fence: false },
     };
     for (const [key, value] of Object.entries(settings)) fleet.configure(key, value);
     return new FailoverLab(fleet);

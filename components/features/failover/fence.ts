@@ -1,6 +1,6 @@
 /**
- * A leader that is cut off goes on running its training loop while a failover starts a second one. With
- * `p2p:failover.fence`, this computes when it has to stop its services to prevent that. Pure.
+ * A leader that is cut off goes on running its training loop while a failover starts a second one. This computes
+ * when it has to stop its services to prevent that. Pure.
  * Example: with `afterSeconds: 900`, they stop after 840 s without the voters. With 60, they stop after 30 s.
  * Rules: components/fleet/leader/README.md
  */

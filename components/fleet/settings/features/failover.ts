@@ -7,7 +7,7 @@ const failover = onOrMapping({
   afterSeconds: seconds(900, 15, 86_400).meta({
     description: "How long most voters must have missed the leader.",
   }),
-  fence: flag(false).meta({
+  fence: flag(true).meta({
     description:
       "A leader that is cut off stops the leader's services before the voters may replace it.",
   }),

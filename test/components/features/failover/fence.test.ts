@@ -8,7 +8,7 @@ import { FAILOVER, inventoryText, planned } from "./fleet";
 const ON = {
   repair: "on",
   standby: "b",
-  failover: '{"fence": true}',
+  failover: "on",
   services: '{"loop": {"hosts": "leader", "command": ["loop"]}}',
 };
 
@@ -32,13 +32,13 @@ it.each([
   [100, 50, 100],
   [300, 240, 300],
 ])("with afterSeconds %d ends after %d s, and a failover waits %d s", (afterSeconds, ...times) => {
-  const settings = settingsOf({ failover: JSON.stringify({ fence: true, afterSeconds }) });
+  const settings = settingsOf({ failover: JSON.stringify({ afterSeconds }) });
   const wait = settings.failover && failoverSeconds(settings.failover);
   expect([fenceOf(settings, planned().plan)?.seconds, wait]).toEqual(times);
 });
 
 it.each([
-  ["without the key", { failover: "on" }, planned()],
+  ["if it is turned off", { failover: '{"fence": false}' }, planned()],
   ["without p2p:repair", { repair: undefined }, planned()],
   ["without a standby", { standby: undefined }, planned()],
   ["with a standby that cannot lead", { standby: "w" }, planned()],
