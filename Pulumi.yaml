@@ -47,15 +47,17 @@ config:
     description: Workers that are restarted at the same time.
   voterRestarts:
     type: string
-    default: serial
+    default: groups
     description: >-
-      groups: voters restart together while a majority plus one answers, and every node keeps a relay.
+      groups: voters restart together while a majority plus one answers, and every node keeps a relay. serial:
+      one at a time.
   busyWorkers:
     type: string
-    default: defer
+    default: drain
     description: >-
       drain: a worker that trains or evaluates claims nothing new, and switches by itself after its job. An
-      evaluation that a restart ends goes back to the queue.
+      evaluation that a restart ends goes back to the queue. defer: a worker that trains waits for a later
+      run.
   commandRunner:
     type: string
     default: program
@@ -120,9 +122,13 @@ config:
     type: array
     items:
       type: string
-    default: []
+    default:
+      - ai-service
+      - "!ai-service/docs"
+      - "!ai-service/tests"
     description: >-
       A commit that changes none of these paths restarts no daemon. A later entry with ! leaves a path out.
+      With [], every commit restarts.
   packageIndex:
     type: string
     default: ""
@@ -176,7 +182,7 @@ config:
     type: object
     default: {}
     description: >-
-      Forwarders that fail over between the paths to each node: docs/network/paths.md. Keys: enabled (auto),
+      Forwarders that fail over between the paths to each node: docs/network/paths.md. Keys: enabled (true),
       inboundPort (8779), adminPort (8778), socks (127.0.0.1:1055), caFile (the system's), probeSeconds (5),
       standbySeconds (10), timeoutSeconds (3), misses (2), returns (3), settleSeconds (60).
   watchdog:
@@ -185,7 +191,7 @@ config:
       Seconds after which a host restarts a hung daemon, or off (docs/troubleshoot/hosts.md).
   observer:
     type: boolean
-    default: false
+    default: true
     description: >-
       Record where the daemon and the training loop stall, and what uses the memory when it runs short, from
       each program's next start (docs/troubleshoot/hosts.md).
@@ -203,8 +209,8 @@ config:
   ringrift:
     default: ""
     description: >-
-      true turns on the defaults for RingRift's training loop, the daemon's variables and the rules for
-      copies. Your own entries override them (docs/operate/services.md). Keys: loop (true), evaluations
+      The defaults for RingRift: the daemon's variables and the rules for copies, and with true also its
+      training loop. Your own entries override them (docs/operate/services.md). Keys: loop (true), evaluations
       (true).
   copies:
     type: object
@@ -263,10 +269,10 @@ config:
     default: "off"
     description: >-
       on lets fleet repair replace a lost leader with the standby: docs/operate/failover.md. Keys: enabled
-      (true), afterSeconds (900), fence (false).
+      (true), afterSeconds (900), fence (true).
   onboarding:
     type: string
-    default: manual
+    default: ""
     description: >-
       automatic: fleet sync vast --write --enable offers to pin new hosts' keys, and up restarts the leader so
       that they get work.

@@ -20,10 +20,10 @@ export interface Settings {
   readonly limit?: Input<string | readonly string[]>;
   /** Workers that are restarted at the same time. */
   readonly maxParallel?: Input<number>;
-  /** `groups`: voters restart together while a majority plus one answers, and every node keeps a relay. */
-  readonly voterRestarts?: Input<"serial" | "groups">;
-  /** `drain`: a worker that trains or evaluates claims nothing new, and switches by itself after its job. An evaluation that a restart ends goes back to the queue. */
-  readonly busyWorkers?: Input<"defer" | "drain">;
+  /** `groups`: voters restart together while a majority plus one answers, and every node keeps a relay. `serial`: one at a time. */
+  readonly voterRestarts?: Input<"groups" | "serial">;
+  /** `drain`: a worker that trains or evaluates claims nothing new, and switches by itself after its job. An evaluation that a restart ends goes back to the queue. `defer`: a worker that trains waits for a later run. */
+  readonly busyWorkers?: Input<"drain" | "defer">;
   /** Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. With the plugin, a run cannot wait for training to end, and one lost SSH session fails the whole run. */
   readonly commandRunner?: Input<"program" | "plugin">;
   /** Show the changes of the commands' `stdin` in `pulumi preview --diff`. They are hidden by default, because the plan says what changes. */
@@ -83,7 +83,7 @@ export interface Settings {
     readonly repository: Input<string>;
     readonly commit: Input<string>;
   } | null>;
-  /** A commit that changes none of these paths restarts no daemon. A later entry with `!` leaves a path out. */
+  /** A commit that changes none of these paths restarts no daemon. A later entry with `!` leaves a path out. With `[]`, every commit restarts. */
   readonly daemonPaths?: Input<readonly Input<string>[]>;
   /** URL of a Python package index, or the absolute path of a wheelhouse on the hosts. */
   readonly packageIndex?: Input<string>;
@@ -237,7 +237,7 @@ export interface Settings {
   readonly identity?: Input<"off" | "both" | "required">;
   /** Forwarders that fail over between the paths to each node: [docs/network/paths.md](docs/network/paths.md). */
   readonly paths?: Input<{
-    /** `auto`: on if `p2p:identitySecret` or `p2p:fleetSecret` is set and the tailnet, tunnels or the relay are on. */
+    /** `false` does without forwarders and certificates, as during a takeover. `auto` means `true`. */
     readonly enabled?: Input<boolean | "auto">;
     /** Port on which a forwarder accepts connections from other hosts. */
     readonly inboundPort?: Input<number>;
@@ -304,7 +304,7 @@ export interface Settings {
   >;
   /** Nodes fetch models and training data from each other, through the forwarders ([docs/operate/transfers.md](docs/operate/transfers.md)). */
   readonly transfers?: Input<boolean | "true" | "on" | "false" | "off">;
-  /** `true` turns on the defaults for RingRift's training loop, the daemon's variables and the rules for copies. Your own entries override them ([docs/operate/services.md](docs/operate/services.md#ringrifts-defaults)). */
+  /** The defaults for RingRift: the daemon's variables and the rules for copies, and with `true` also its training loop. Your own entries override them ([docs/operate/services.md](docs/operate/services.md#ringrifts-defaults)). */
   readonly ringrift?: Input<
     | "on"
     | "true"
@@ -447,7 +447,7 @@ export interface Settings {
       }
   >;
   /** `automatic`: `fleet sync vast --write --enable` offers to pin new hosts' keys, and `up` restarts the leader so that they get work. */
-  readonly onboarding?: Input<"manual" | "automatic">;
+  readonly onboarding?: Input<"automatic" | "manual">;
   /** Lets rented machines join without a run: [docs/operate/self-provisioning.md](docs/operate/self-provisioning.md). */
   readonly selfProvisioning?: Input<{
     /** `false` turns it off without deleting the settings. */
@@ -545,9 +545,9 @@ export interface Secrets {
   readonly cloudflareSecret?: Input<string>;
   /** Incoming webhook of the Discord channel that gets alerts. */
   readonly discordWebhook?: Input<string>;
-  /** Shared secret of the forwarders, unless `identity` is `required`. Setting it enables `paths` if the tailnet, tunnels or the relay are on. */
+  /** Shared secret of the forwarders, unless `identity` is `required`. */
   readonly fleetSecret?: Input<string>;
-  /** Secret from which every node's certificate is derived; it is never sent to a host. Like `fleetSecret`, setting it enables `paths`: [docs/security/identity.md](docs/security/identity.md). */
+  /** Secret from which every node's certificate is derived; it is never sent to a host. `fleet secrets` makes it, and only a stack without forwarders needs none: [docs/security/identity.md](docs/security/identity.md). */
   readonly identitySecret?: Input<string>;
   /** Cloudflare service token with which this stack's hosts join a fleet that another stack manages: [docs/reference/forwarders.md](docs/reference/forwarders.md). */
   readonly joinAccess?: Input<string>;
