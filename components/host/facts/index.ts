@@ -207,6 +207,8 @@ export const factsSchema = z.object({
       running: text(16).nullable(),
       wanted: text(16).nullable(),
       link: text(200).nullable(),
+      /** The paths that the requirements name, which count too. */
+      named: list(text(400), 1000).optional(),
     })
     .optional(),
   /** IDs of the known faults of the team's code that the checkout has; left out where none was looked for. */

@@ -232,7 +232,8 @@ def collect(request, modules, packed):
         guarded(facts, "obstacles", lambda: obstacles.fact(request["source"], request["user"], facts["source"]["commit"], request["commit"]))
         if "daemonPaths" in request:
             from agent.source import daemon_code, git
-            guarded(facts, "daemonCode", lambda: daemon_code.fact(git.at(request["source"], request["user"]), facts["release"].get("goodCommit"), request["commit"], request["daemonPaths"]))
+            checkout = git.at(request["source"], request["user"])
+            guarded(facts, "daemonCode", lambda: daemon_code.fact(checkout, facts["release"].get("goodCommit"), request["commit"], request["daemonPaths"], runtime.named_paths(request, checkout.path)))
     if facts["source"] and request.get("wayBack"):
         from agent.source import obstacles
         guarded(facts, "obstacles", lambda: obstacles.of_rollback(facts["source"]["commit"]))

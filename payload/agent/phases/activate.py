@@ -5,7 +5,7 @@ from agent.dry_start import programs, starters, units
 from agent.journal import Failed, Run
 from agent.network import ports
 from agent.phases import drain
-from agent.python import runtime_switch
+from agent.python import local_packages, runtime, runtime_switch
 from agent.release import health, history, release, restore_watch, running_jobs, switch_steps, switching, versions
 from agent.services import program_text, service_own, services, support, team_control, team_services
 from agent.source import daemon_code, obstacles
@@ -74,7 +74,10 @@ def same_code(switch: dict, spec: dict) -> "str | None":
     target, running = switch["target"], versions.commit_of(state.load()["good"])
     if "daemonPaths" not in spec or target["venv"] or not running or switch["head"] != running:
         return None
-    return running if daemon_code.is_same(switch_steps.repository_of(spec["release"]), running, target["commit"], spec["daemonPaths"]) else None
+    repository, paths = switch_steps.repository_of(spec["release"]), spec["daemonPaths"]
+    # Whatever else the requirements name has brought a new venv, if it has changed.
+    editable = local_packages.editable_code(runtime.load(VENV).get("objects", {}), spec["release"]["launch"]["workingDirectory"], repository.path, paths)
+    return running if daemon_code.is_same(repository, running, target["commit"], paths, editable) else None
 
 
 def within_time_limit(spec: dict) -> dict:

@@ -23,6 +23,7 @@ class Request(TypedDict):
     source: Source
     logins: list[dict[str, str]]
     daemonPaths: list[str]
+    named: list[str]
 
 
 def fetch(run: Run, request: Request) -> None:
@@ -32,4 +33,6 @@ def fetch(run: Run, request: Request) -> None:
     repository, commit = git.at(spec["path"], spec["owner"]), spec["commit"]
     if run.step("source", source.fetch, repository, spec["repository"], commit, repository.head()):
         entries = daemon_code.entries_of(repository, commit)
-        run.more["daemonCode"] = daemon_code.digest_of(entries, request["daemonPaths"])
+        run.more["daemonCode"] = daemon_code.digest_of(
+            entries, request["daemonPaths"], request["named"]
+        )

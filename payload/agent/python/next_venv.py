@@ -22,6 +22,10 @@ from agent.python import (
 )
 from agent.system import as_user, files, logins
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
 NEXT_PYTHON = NEXT_VENV + "/bin/python"
 # pip must finish before the agent's own time limit of 900 s.
 PIP_SECONDS = 720
@@ -70,18 +74,49 @@ def install_requirements(
     wanted: runtime.Wanted, asked: requirements.Requirements, mirror: str | None
 ) -> None:
     file = asked.file or write_lines(asked.lines, wanted.spec["user"])
-    cwd = wanted.ai_service if wanted.is_mac else os.path.dirname(file)
+    cwd = wanted.pip_folder(asked)
     pip(wanted, ["-r", file], mirror, cwd)
     # Force-install the URL requirements that pip skipped because the base Python has that version.
     direct = requirements.direct(asked.lines)
     skipped = [direct[name] for name in sorted(set(direct) - own_packages())]
     if skipped:
-        options = [line for line in asked.lines if line.startswith("-")]
-        options = [
-            line for line in options if not line.startswith(("-c", "-r", "-e", "--editable"))
-        ]
-        file = write_lines(options + skipped, wanted.spec["user"])
+        file = write_lines(index_options(asked) + skipped, wanted.spec["user"])
         pip(wanted, ["--no-deps", "--ignore-installed", "-r", file], mirror, cwd)
+
+
+def install_changed(
+    wanted: runtime.Wanted,
+    asked: requirements.Requirements,
+    live: dict[str, Any],
+    mirror: str | None,
+) -> bool:
+    """
+    Installs the checkout's changed packages into the copy of the venv whose record is `live`. pip
+    would skip a wheel whose version is installed. Returns whether nothing else is left to install.
+    """
+    changed = runtime.changed_packages(wanted, asked, live)
+    if not changed:
+        return False
+    before = dependencies()
+    # Paths have no hashes. If the requirements have some, they have changed, and are checked next.
+    options = [line for line in index_options(asked) if line != "--require-hashes"]
+    file = write_lines(options + [one.line() for one in changed], wanted.spec["user"])
+    forced = ["--no-deps", "--force-reinstall", "--no-cache-dir", "-r", file]
+    pip(wanted, forced, mirror, wanted.pip_folder(asked))
+    is_intact = live["versions"].items() <= distributions.versions(search_path(wanted)).items()
+    return is_intact and asked.digest() == live["digest"] and dependencies() == before
+
+
+def dependencies() -> dict[str, list[str]]:
+    """Returns what each of the next venv's own packages requires."""
+    found = distributions.find(files.matching(NEXT_VENV + "/lib/*/site-packages"))
+    return {name: distributions.headers(path, "Requires-Dist") for name, path in found.items()}
+
+
+def index_options(asked: requirements.Requirements) -> list[str]:
+    """Returns the lines that say where pip finds packages, and that name none."""
+    options = [line for line in asked.lines if line.startswith("-")]
+    return [line for line in options if not line.startswith(("-c", "-r", "-e", "--editable"))]
 
 
 def write_lines(lines: list[str], user: str) -> str:

@@ -19,10 +19,14 @@ NAME_IN_URL = r"[#&]egg=([\w.-]+)|([\w.]+)-[^/]*\.whl"
 
 
 class Requirements:
-    """Holds requirement lines, with includes expanded. `file` is None for an inline list."""
+    """
+    Holds requirement lines, with includes expanded. `lists` are the files that they were read
+    from, and `file` is the first of those, or None for an inline list.
+    """
 
-    def __init__(self, file: str | None, lines: list[str]) -> None:
-        self.file = file
+    def __init__(self, lists: list[str], lines: list[str]) -> None:
+        self.file = next(iter(lists), None)
+        self.lists = lists
         self.lines = lines
 
     def digest(self) -> str | None:
@@ -69,26 +73,47 @@ def direct(lines: list[str]) -> dict[str, str]:
     return found
 
 
+def wheel_of(path: str) -> tuple[str, str]:
+    """Returns the package's name and version, from the name of a wheel's file."""
+    name, _, rest = os.path.basename(path).partition("-")
+    return distributions.normalize(name), rest.partition("-")[0]
+
+
+def with_former_wheels(lines: list[str], former: list[str]) -> list[str]:
+    """Replaces each line of a wheel on this disk by the line that `former` has for its package."""
+    new, old = (
+        {name: line for name, line in direct(some).items() if ".whl" in line and "://" not in line}
+        for some in (lines, former)
+    )
+    replaced = {new[name]: old[name] for name in new.keys() & old.keys()}
+    return [replaced.get(line, line) for line in lines]
+
+
 def without_login(text: str) -> str:
     return re.sub(r"://[^/\s]*@", "://****@", text) if "@" in text else text
 
 
 def read(setting: dict[str, Any] | None, ai_service: str) -> Requirements:
     if not setting or "list" in setting:
-        return Requirements(None, list(setting["list"]) if setting else [])
+        return Requirements([], list(setting["list"]) if setting else [])
     paths = [f"{folder}/{setting['file']}" for folder in (ai_service, os.path.dirname(ai_service))]
     path = next(filter(os.path.isfile, paths), None)
     if path is None:
         raise Failed(f"p2p:requirements: there is no file {paths[0]}; correct that setting")
-    return Requirements(path, lines_of(path, ()))
+    lists: list[str] = []
+    return Requirements(lists, lines_of(path, (), lists))
 
 
-def lines_of(path: str, parents: tuple[str, ...]) -> list[str]:
-    """Reads a requirements file and its includes, without comments. `parents` detects cycles."""
+def lines_of(path: str, parents: tuple[str, ...], lists: list[str]) -> list[str]:
+    """
+    Reads a requirements file and its includes, without comments, and adds their paths to `lists`.
+    `parents` detects cycles.
+    """
     if os.path.realpath(path) in parents:
         raise Failed(f"p2p:requirements: {path} includes itself; remove that line")
     if not os.path.isfile(path):
         raise Failed(f"p2p:requirements: there is no file {path}; correct the line that names it")
+    lists.append(path)
     text = files.text_of(path).lstrip("\ufeff").replace("\r\n", "\n").replace("\t", " ")
     code = "\n".join((" " + line).partition(" #")[0].strip() for line in text.splitlines())
     lines = []
@@ -98,7 +123,7 @@ def lines_of(path: str, parents: tuple[str, ...]) -> list[str]:
             lines.append(line)
             continue
         other = os.path.join(os.path.dirname(path), line[len(option) :].strip(" ='\""))
-        included = lines_of(other, (*parents, os.path.realpath(path)))
+        included = lines_of(other, (*parents, os.path.realpath(path)), lists)
         is_constraint = option in ("-c", "--constraint")
         lines += [f"-c {one}" if is_constraint else one for one in included]
     return lines

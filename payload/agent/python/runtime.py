@@ -12,8 +12,8 @@ import os
 
 from agent import state
 from agent.journal import Failed
-from agent.paths import NEXT_SOURCE, NEXT_VENV, PREVIOUS_VENV, PYTHON, VENV, VENV_RECORD
-from agent.python import distributions, image, requirements, venv, venv_damage
+from agent.paths import CACHE, NEXT_SOURCE, NEXT_VENV, PREVIOUS_VENV, PYTHON, VENV, VENV_RECORD
+from agent.python import distributions, image, local_packages, requirements, venv, venv_damage
 from agent.system import contents, files, inspection
 
 TYPE_CHECKING = False
@@ -49,6 +49,17 @@ class Wanted:
             interpreter = found or venv.resolve(interpreter) or interpreter
         self.interpreter: str = interpreter
         self.spec: dict[str, Any] = dict(spec, interpreter=interpreter)
+
+    def pip_folder(self, asked: requirements.Requirements) -> str:
+        """Returns the folder in which pip runs, and from which it resolves relative paths."""
+        folder = os.path.dirname(asked.file) if asked.file else CACHE
+        if not self.is_mac:
+            return folder
+        return NEXT_SOURCE + self.ai_service if folder.startswith(NEXT_SOURCE) else self.ai_service
+
+    def local(self, asked: requirements.Requirements) -> local_packages.LocalPackages:
+        folder = self.pip_folder(asked)
+        return local_packages.LocalPackages(asked.lines, folder, self.ai_service, self.spec["user"])
 
     def requirements(self) -> requirements.Requirements:
         """Reads the requirements, from the fetched commit if that is not checked out yet."""
@@ -112,7 +123,29 @@ def has_other_sources(
     wanted: Wanted, asked: requirements.Requirements, record: dict[str, Any]
 ) -> bool:
     """Tells whether the package sources have changed. Returns False if none were recorded."""
-    return record.get("sources") not in (None, wanted.sources(asked.lines))
+    lines = requirements.with_former_wheels(asked.lines, record.get("lines", []))
+    return record.get("sources") not in (None, wanted.sources(lines))
+
+
+def changed_packages(
+    wanted: Wanted, asked: requirements.Requirements, record: dict[str, Any]
+) -> list[local_packages.Package]:
+    """Returns the packages of the checkout that differ from those that a venv was built with."""
+    local = wanted.local(asked)
+    if not local.packages or "objects" not in record:
+        return []
+    return local.changed(record["objects"], distributions.versions(record["searchPath"]))
+
+
+def adopt_objects(spec: dict[str, Any], ai_service: str) -> None:
+    """
+    Adds the checkout's packages to a record that an older agent wrote without them. It reads the
+    commit that runs, so a package that the fetched one changes is still installed again.
+    """
+    record, running = load(VENV), Wanted(spec, ai_service)
+    if "objects" not in record and record["lines"]:
+        with contextlib.suppress(Failed):
+            save(VENV, dict(record, objects=running.local(running.requirements()).objects()))
 
 
 def adopt_sources(wanted: Wanted) -> None:
@@ -208,6 +241,9 @@ def package_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, st
         changes.append(drift("requirements", "installed", found, detail=detail))
     elif has_other_sources(wanted, asked, record):
         changes.append(drift("requirements", "installed", "from another index"))
+    else:
+        for one in changed_packages(wanted, asked, record):
+            changes.append(drift(f"package {os.path.basename(one.path)}", "installed", "edited"))
     for name, version in sorted(record["versions"].items()):
         if versions.get(name) != version:
             changes.append(drift(f"package {name}", version, versions.get(name) or "absent"))
@@ -238,6 +274,26 @@ def may_have_torch(user: str) -> bool:
     of_user = files.matching(files.account(user).pw_dir + "/.local/lib/*/site-packages")
     names = (name for folder in folders + of_user for name in files.fitting(folder, "", ""))
     return not folders or any("torch" in name for name in names)
+
+
+def named_paths(request: dict[str, Any], top: str) -> list[str]:
+    """
+    Returns the paths, from the checkout's root `top`, that the running commit's requirements name.
+    Another commit can only name others by changing one of these.
+    """
+    if "requirements" not in request.get("python", {}):
+        return []
+    is_mac = request.get("manager") == "launchd"
+    wanted = Wanted(dict(request["python"], isMac=is_mac), request["aiServicePath"])
+    try:
+        asked = wanted.requirements()
+    except Failed:
+        return []
+    local = wanted.local(asked)
+    paths = [*asked.lists, *(path for one in local.packages for path in one.counted())]
+    keys = map(local.key, local.packages)
+    code = local_packages.editable_code(keys, wanted.ai_service, top, request["daemonPaths"])
+    return local_packages.in_checkout(paths, top) + code
 
 
 def fact(request: dict[str, Any]) -> dict[str, Any]:

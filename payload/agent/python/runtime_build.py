@@ -53,6 +53,7 @@ def converge(
     is known to work, which skips the slow import test. Returns False if there is no venv.
     """
     wanted = runtime.Wanted(spec, ai_service, reads_next_source=True)
+    runtime.adopt_objects(wanted.spec, ai_service)
     damaged = venv_damage.due_for_repair(VENV)
     if damaged:
         is_built = run.step("venv", replace_damaged, wanted, damaged, mirror)
@@ -230,6 +231,7 @@ def reusable_record(wanted: runtime.Wanted) -> dict[str, Any] | None:
     except (Failed, ValueError):
         return None
     compared = dict(record, environment=runtime.recorded_variables(wanted, record["environment"]))
+    compared.setdefault("objects", {})
     if any(compared.get(key) != fresh[key] for key in fresh if key != "searchPath"):
         return None
     modules = next_venv.needed_modules(wanted)
@@ -277,7 +279,8 @@ def mark_ready(record: dict[str, Any], user: str) -> None:
 def has_same_sources(wanted: runtime.Wanted, live: dict[str, Any]) -> bool:
     """Tells whether the package sources are unchanged. If not, equal versions may still differ."""
     asked = wanted.requirements()
-    if requirements.sources(asked.shown()) != requirements.sources(live["lines"]):
+    lines = requirements.with_former_wheels(asked.shown(), live["lines"])
+    if requirements.sources(lines) != requirements.sources(live["lines"]):
         return False
     return not (live["lines"] and runtime.has_other_sources(wanted, asked, live))
 
@@ -288,6 +291,7 @@ def is_equivalent(wanted: runtime.Wanted, record: dict[str, Any], live: dict[str
         return False
     places = [place.replace(VENV, NEXT_VENV, 1) for place in record["searchPath"]]
     is_same = installed(places, NEXT_VENV) == installed(live["searchPath"], VENV)
+    is_same = is_same and not runtime.changed_packages(wanted, wanted.requirements(), live)
     return is_same and has_same_sources(wanted, live)
 
 
@@ -300,8 +304,12 @@ def installed(places: list[str], folder: str) -> dict[str, tuple[str | None, boo
 
 
 def requirement_fields(wanted: runtime.Wanted, asked: requirements.Requirements) -> dict[str, Any]:
-    sources = wanted.sources(asked.lines)
-    return {"digest": asked.digest(), "lines": asked.shown(), "sources": sources}
+    return {
+        "digest": asked.digest(),
+        "lines": asked.shown(),
+        "sources": wanted.sources(asked.lines),
+        "objects": wanted.local(asked).objects(),
+    }
 
 
 def populate(wanted: runtime.Wanted, live: dict[str, Any], mirror: str | None) -> dict[str, Any]:
@@ -313,9 +321,12 @@ def populate(wanted: runtime.Wanted, live: dict[str, Any], mirror: str | None) -
     is_same_python = all(about[key] == live["base"].get(key) for key in ("path", "lib"))
     may_copy = is_superset and is_same_python and has_same_sources(wanted, live)
     former = set(live["lines"]) - set(asked.shown())
-    if not (may_copy and next_venv.copy_venv(wanted, former, mirror)):
+    is_complete = False
+    if may_copy and next_venv.copy_venv(wanted, former, mirror):
+        is_complete = next_venv.install_changed(wanted, asked, live, mirror)
+    else:
         venv.create(NEXT_VENV, wanted.interpreter, about, mirror, wanted.spec["user"])
-    if asked.lines:
+    if asked.lines and not is_complete:
         next_venv.install_requirements(wanted, asked, mirror)
     next_venv.install_own(wanted, names, mirror)
     places = next_venv.search_path(wanted)

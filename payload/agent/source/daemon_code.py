@@ -1,6 +1,7 @@
 """
 Tells whether two commits are the same code for the daemon: whether they are equal in the paths of
-the setting p2p:daemonPaths. components/host/facts/daemonCode.ts computes the same digest.
+the setting p2p:daemonPaths, and in the `named` paths, which the requirements name.
+components/host/facts/daemonCode.ts computes the same digest.
 """
 
 from __future__ import annotations
@@ -32,11 +33,12 @@ def entries_of(repository: git.Repository, commit: str) -> dict[str, str]:
     return {} if code else {one.partition("\t")[2]: one for one in output.split("\0") if one}
 
 
-def digest_of(entries: dict[str, str], paths: list[str]) -> str | None:
+def digest_of(entries: dict[str, str], paths: list[str], named: list[str]) -> str | None:
     """Returns None if the commit lacks one of the paths, which is then probably mistyped."""
     included = [one for one in paths if not one.startswith("!")]
     if not all(any(is_below(path, top) for path in entries) for top in included):
         return None
+    paths = paths + named
     lines = [line for path, line in entries.items() if counts(path, paths) or ALWAYS.search(path)]
     return str(files.sha(os.fsencode("\0".join(lines))))[:16]
 
@@ -54,21 +56,24 @@ def link_outside(top: str, entries: dict[str, str], paths: list[str]) -> str | N
 
 
 def fact(
-    repository: git.Repository, running: str | None, wanted: str, paths: list[str]
-) -> dict[str, str | None]:
+    repository: git.Repository, running: str | None, wanted: str, paths: list[str], named: list[str]
+) -> dict[str, object]:
     """Returns the digests of the running commit and the wanted one, as far as they are known."""
     # After a pull by hand, nobody knows which files the daemon has loaded.
     entries = entries_of(repository, running) if running and repository.head() == running else {}
     # Asking a partial clone for a commit that it lacks would fetch it.
     is_fetched = repository.keeps(wanted)
     return {
-        "running": digest_of(entries, paths),
-        "wanted": digest_of(entries_of(repository, wanted), paths) if is_fetched else None,
-        "link": link_outside(repository.path, entries, paths),
+        "running": digest_of(entries, paths, named),
+        "wanted": digest_of(entries_of(repository, wanted), paths, named) if is_fetched else None,
+        "link": link_outside(repository.path, entries, paths + named),
+        "named": named,
     }
 
 
-def is_same(repository: git.Repository, running: str, wanted: str, paths: list[str]) -> bool:
-    found = fact(repository, running, wanted, paths)
+def is_same(
+    repository: git.Repository, running: str, wanted: str, paths: list[str], named: list[str]
+) -> bool:
+    found = fact(repository, running, wanted, paths, named)
     is_known = found["running"] is not None and found["link"] is None
-    return is_known and found["running"] == digest_of(entries_of(repository, wanted), paths)
+    return is_known and found["running"] == digest_of(entries_of(repository, wanted), paths, named)

@@ -11,6 +11,7 @@ import { projectRoot } from "../../../components/shared/projectRoot";
 import { Repository } from "../../cli/deploy/repository";
 
 const PATHS = ["ai-service", "!ai-service/docs"];
+const NAMED = ["deps/common.txt", "libs/rules", "not/in/the/commit"];
 const folder = mkdtempSync(join(tmpdir(), "daemon-code-"));
 const repository = new Repository(join(folder, "repository"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -19,7 +20,7 @@ const AGENT = `
 import json, sys
 from agent.source import daemon_code, git
 repository = git.Repository(*sys.argv[1:3])
-print(json.dumps(daemon_code.fact(repository, repository.head(), "none", sys.argv[3:])))`;
+print(json.dumps(daemon_code.fact(repository, repository.head(), "none", *json.loads(sys.argv[3]))))`;
 
 /** Commits a change of the file, and returns what the agent finds, on whose digest the controller has to agree. */
 async function change(file: string, paths = PATHS) {
@@ -27,10 +28,16 @@ async function change(file: string, paths = PATHS) {
   appendFileSync(join(repository.folder, file), "#\n");
   repository.git("add", "--all");
   const listing = await listFiles(`file://${repository.folder}`, repository.commit(file));
-  const words = ["-Bc", AGENT, repository.folder, userInfo().username, ...paths];
+  const words = [
+    "-Bc",
+    AGENT,
+    repository.folder,
+    userInfo().username,
+    JSON.stringify([paths, NAMED]),
+  ];
   const output = execFileSync("python3", words, { cwd: join(projectRoot(), "payload") });
   const found = JSON.parse(String(output)) as { running: string | null; link: string | null };
-  expect(daemonCodeOf(listing ?? "", paths)).toBe(found.running);
+  expect(daemonCodeOf(listing ?? "", paths, NAMED)).toBe(found.running);
   return found;
 }
 
@@ -42,6 +49,9 @@ it.each([
   ["ai-service/data/ü \t.json", false],
   ["requirements-gpu.txt", false],
   [".gitattributes", false],
+  ["deps/common.txt", false],
+  ["deps/other.txt", true],
+  ["libs/rules/a.py", false],
 ])("a change of %j leaves the same code: %s", async (file, isSame) => {
   const [before, after] = [await change("ai-service/a.py"), await change(file)];
   expect(before.running === after.running).toBe(isSame);

@@ -26,6 +26,7 @@ from agent.python import (
     torch_gpu,
     venv,
 )
+from agent.source import git, next_source
 from agent.system import files, machine
 
 sys.path.append(os.path.join(PAYLOAD, "install"))
@@ -51,6 +52,25 @@ NEEDS_LIBRARIES = """
 import os
 beside = os.path.dirname(__file__) + "/nvidia/%s/lib/lib.so"
 BUILD = " ".join(open(beside % name).read() for name in ("cudnn", "nccl"))
+"""
+
+PYPROJECT = '[build-system]\nrequires = []\nbuild-backend = "backend"\nbackend-path = ["."]\n'
+# Builds the module that has its folder's name, and needs no download.
+BACKEND = """
+import os, zipfile
+NAME = os.path.basename(os.getcwd())
+def build(folder, path, text):
+    file, info = f"{NAME}-1-py3-none-any.whl", f"{NAME}-1.dist-info/"
+    with zipfile.ZipFile(f"{folder}/{file}", "w") as wheel:
+        wheel.writestr(path, text)
+        wheel.writestr(info + "METADATA", f"Metadata-Version: 2.1\\nName: {NAME}\\nVersion: 1\\n")
+        wheel.writestr(info + "WHEEL", "Wheel-Version: 1.0\\nRoot-Is-Purelib: true\\n")
+        wheel.writestr(info + "RECORD", "")
+    return file
+def build_wheel(folder, *args, **options):
+    return build(folder, NAME + ".py", open(NAME + ".py").read())
+def build_editable(folder, *args, **options):
+    return build(folder, NAME + ".pth", os.getcwd())
 """
 
 
@@ -167,6 +187,83 @@ class Builds(unittest.TestCase):
         self.put_into_image("rules", "1", "BUILD = 'image'")
         self.release(f"rules @ {self.url}{paths['c']}")
         self.assertEqual(self.build_of("rules"), "c")
+
+    def commit(self, texts):
+        """Commits files to a checkout, and stages the commit as `prepare` does."""
+        top, is_first = BASE + "/code", not os.path.isdir(BASE + "/code")
+        for path, data in texts.items():
+            Path(top, path).parent.mkdir(parents=True, exist_ok=True)
+            Path(top, path).write_bytes(data if isinstance(data, bytes) else data.encode())
+        self.repository = git.Repository(top, "root", ["user.name=t", "user.email=t@example.org"])
+        self.repository.must("init", "-q")
+        old = self.repository.head()
+        self.repository.must("add", "--", *texts)
+        self.repository.must("commit", "-qm", "change")
+        self.wanted = self.repository.head()
+        if not is_first:
+            self.repository.must("checkout", "-q", old)
+            next_source.export(self.repository, old, self.wanted, True)
+
+    def deploy(self, texts):
+        """Returns whether the commit has brought a new venv."""
+        self.commit(texts)
+        self.spec["requirements"] = {"file": "requirements.txt"}
+        run, service = Run("prepare", "n1"), BASE + "/code/ai-service"
+        runtime_build.converge(run, self.spec, service, None, lambda _: False)
+        self.assertIsNone(run.error)
+        is_built = runtime_switch.is_pending()
+        self.repository.must("checkout", "-q", self.wanted)
+        next_source.discard()
+        if is_built:
+            runtime_build.switch_now()
+        self.assertEqual(runtime.changes(runtime.Wanted(self.spec, service)), [])
+        return is_built
+
+    def test_a_wheel_of_the_checkout_is_installed_again_alone(self):
+        torch = self.serve("a", "big", "1")
+        self.serve("a", "helper", "1", "BUILD = 'helper'")
+        path, listed = "vendor/rules-{}-py3-none-any.whl", "ai-service/requirements.txt"
+        lists = {listed: "big\n-r ../deps/own.txt\n", "deps/own.txt": "../" + path.format(1)}
+        self.deploy({**lists, path.format(1): wheel("rules", "1", "BUILD = 'first'")})
+        self.assertFalse(self.deploy({"README.md": "text"}))
+        # An earlier version has recorded no objects, and the upgrade's run ships a commit too.
+        record = runtime.load(VENV)
+        del record["objects"]
+        runtime.save(VENV, record)
+        self.assertTrue(self.deploy({path.format(1): wheel("rules", "1", "BUILD = 'second'")}))
+        self.assertEqual(self.build_of("rules"), "second")
+        self.deploy({path.format(1): wheel("rules", "1", "from helper import *", ["helper"])})
+        self.assertEqual(self.build_of("rules"), "helper")
+        newer = wheel("rules", "2", "BUILD = 'newer'")
+        self.deploy({path.format(2): newer, "deps/own.txt": "../" + path.format(2)})
+        self.assertEqual(self.build_of("rules"), "newer")
+        self.assertEqual(self.server.asked.count(torch), 1)
+        request = {"python": self.spec, "aiServicePath": BASE + "/code/ai-service"}
+        named = runtime.named_paths(dict(request, daemonPaths=["ai-service"]), BASE + "/code")
+        self.assertEqual(named, [listed, "deps/own.txt", path.format(2)])
+
+    def test_a_wheel_in_a_folder_of_links_counts_if_it_is_installed(self):
+        used, other = (f"ai-service/wheels/{one}-1-py3-none-any.whl" for one in ("rules", "other"))
+        texts = {"ai-service/requirements.txt": "--find-links wheels\nrules\n"}
+        self.deploy({**texts, used: wheel("rules", "1", ""), other: wheel("other", "1", "")})
+        self.assertFalse(self.deploy({other: wheel("other", "1", "BUILD = 2")}))
+        self.assertTrue(self.deploy({used: wheel("rules", "1", "BUILD = 2")}))
+        self.assertEqual(self.build_of("rules"), "2")
+
+    def test_a_folder_counts_whole_and_an_editable_one_by_its_packaging(self):
+        texts = {"ai-service/requirements.txt": "../libs/rules\n-e ../libs/tools\n"}
+        for name in "rules", "tools":
+            texts[f"libs/{name}/pyproject.toml"] = PYPROJECT
+            texts[f"libs/{name}/backend.py"] = BACKEND
+            texts[f"libs/{name}/{name}.py"] = "BUILD = 1"
+        self.deploy(texts)
+        self.assertFalse(self.deploy({"libs/tools/tools.py": "BUILD = 22"}))
+        self.assertTrue(self.deploy({"libs/rules/rules.py": "BUILD = 22"}))
+        self.assertTrue(self.deploy({"libs/tools/pyproject.toml": PYPROJECT + "# edited"}))
+        self.assertEqual([self.build_of("rules"), self.build_of("tools")], ["22", "22"])
+        request = {"python": self.spec, "aiServicePath": BASE + "/code/ai-service"}
+        named = runtime.named_paths(dict(request, daemonPaths=["ai-service"]), BASE + "/code")
+        self.assertEqual({"libs/rules", "libs/tools"} - set(named), set())
 
     def test_downloads_outlast_a_failure_and_a_build_outlasts_a_wait(self):
         first, changed, last = (self.serve("a", name, "1") for name in ("one", "two", "zed"))

@@ -42,7 +42,8 @@ export async function withWantedCode(
   // Through a symlink out of those paths, the daemon may use files that the digest does not cover.
   const symlink = reported.find((one) => one.link)?.link;
   const known = reported.find((one) => one.wanted)?.wanted;
-  const wanted = symlink ? null : (known ?? (await readCommit(start, draftTasks, voters)));
+  const named = [...new Set(reported.flatMap((one) => one.named ?? []))];
+  const wanted = symlink ? null : (known ?? (await readCommit(start, draftTasks, voters, named)));
   if (wanted === undefined) return { probes };
   const obstacle = symlink
     ? `the link ${symlink} leads out of those paths`
@@ -62,12 +63,13 @@ async function readCommit(
   { config, connector }: RunStart,
   draftTasks: () => readonly Task[],
   voters: VoterFacts,
+  named: readonly string[],
 ): Promise<string | null | undefined> {
   const { source, daemonPaths } = config;
   if (!source || isUnattended()) return undefined;
   const logins = (config.logins ?? []).filter(({ setting }) => setting === "source.repository");
   const listing = await listFiles(source.repository, source.commit, logins[0]);
-  if (listing !== undefined) return daemonCodeOf(listing, daemonPaths);
+  if (listing !== undefined) return daemonCodeOf(listing, daemonPaths, named);
   // A preview changes no host, and a saved plan has to be carried out as it was made.
   if (pulumi.runtime.isDryRun() || engineCommand().usesPlan) return undefined;
   for (const { name, connection, facts, prepare } of draftTasks()
@@ -79,7 +81,7 @@ async function readCommit(
       source: prepare.spec.source,
       proxy: prepare.spec.proxy,
     };
-    const request = JSON.stringify({ node: name, ...place, logins, daemonPaths });
+    const request = JSON.stringify({ node: name, ...place, logins, daemonPaths, named });
     const result = await connector.runPhase(connection, "fetch", request);
     if (result.kind === "verdict" && result.verdict.ok) return result.verdict.daemonCode;
   }
