@@ -12,37 +12,7 @@ interface Exception {
   readonly remedy?: Readonly<Record<string, string>>;
 }
 
-/**
- * No script meets the following ones, all of 0.3.0:
- * - For safety: pip does not run as root for another user, a restart waits for training, hosts' git and pip settings cannot
- *   redirect a download, and a real stack never falls back to the embedded engine.
- * - Corrected results: a fleet without one leader is red, and so are an exposed container and an incomplete provider list.
- * - Requirements: Node 20.19, Python 3.10, and the wheel of a relay's broker.
- */
 export const EXCEPTIONS: readonly Exception[] = [
-  {
-    reason:
-      "Corrected in 0.2.0: a container without a tailnet got its proxy, which isolated the daemon.",
-    scripts: ["0.1.0/checkout plan", "0.1.0/checkout plan-of-stack"],
-    faults: [/^\.hosts\.(runpod-1|c1)\.environment\.\w*(SOCKS|TAILSCALE)\w* is missing$/],
-  },
-  {
-    reason:
-      "Since 0.3.0, a command without --stack takes the selected stack and its settings. Its users rely on that.",
-    scripts: ["0.2.0/wrapper plan-without-stack"],
-    faults: [/^\.hosts\.\w+\.[\w.]+ was /],
-  },
-  {
-    reason: "For the same reason, fleet check finds the mistakes in these settings.",
-    scripts: ["0.2.0/wrapper check-reads-no-settings"],
-    faults: [/^exit code 2,/],
-  },
-  {
-    reason:
-      "Since 0.3.0 the program runs the hosts' commands (decision 0036), so their resources have no create, and get no result in stdout.",
-    scripts: ["0.2.0/wrapper policies"],
-    faults: [/^does not say: runs-the-agent/],
-  },
   {
     reason:
       "Before 0.3.0 the daemons ran with Raft on, and each could become leader. Turning it off takes a restart.",

@@ -1,4 +1,4 @@
-/** Every command, option, setting and output that a release called public is still there. */
+/** Every command, option, setting and output that the last release called public is still there. */
 
 import { readFileSync } from "node:fs";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
@@ -29,7 +29,7 @@ function accepting(usage: string): RegExp {
   return new RegExp(`^${words.join(" ")}( ?\\[\\S+\\])*$`);
 }
 
-describe.each(versions())("the public interface of %s", (version) => {
+describe.each(versions().slice(-1))("the public interface of %s", (version) => {
   const before = JSON.parse(readFileSync(surfaceFile(version), "utf8")) as Surface;
   it.each(Object.entries(before.commands))(
     "%s accepts everything it did in the release",

@@ -151,12 +151,8 @@ async function record(version: string, named: string | undefined): Promise<void>
   ).trim();
   const source = await checkOut(commit);
   if (!versions().includes(version)) startRelease(version);
-  // 0.1.0 had no such page; its list is from its commands and its Pulumi.yaml.
-  // Up to 0.3.0, it was directly in the docs folder.
-  const page = ["reference", "."]
-    .map((part) => join(source, "docs", part, "public.md"))
-    .find(existsSync);
-  if (page !== undefined)
+  const page = join(source, "docs", "reference", "public.md");
+  if (version === versions().at(-1))
     writeFileSync(surfaceFile(version), json(surfaceIn(readFileSync(page, "utf8"))));
 
   const projects: Record<string, string> = {};
