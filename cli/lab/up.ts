@@ -63,7 +63,10 @@ async function up(options: UpOptions & LimitOptions): Promise<void> {
       const { startOldFleet } = await import("../../lab/inUse/start");
       await startOldFleet(lab, shown);
       recap = `To take it over, open a shell in its network with \`npx fleet lab exec --id ${lab.id} -- bash\`, and follow docs/start/takeover.md with the inventory ${lab.inventory}\n`;
-      if (lab.tailnet()) recap += await tailnetHint(lab);
+    }
+    if (options.inUse || !options.converge) {
+      const { servicesHint } = await import("./servicesHint");
+      recap += servicesHint(lab.directory);
     }
     const booted = performance.now();
     shown.step(`lab ${lab.id}: booted in ${((booted - started) / 1000).toFixed(1)} s`);
@@ -86,15 +89,6 @@ async function up(options: UpOptions & LimitOptions): Promise<void> {
   } finally {
     shown.stop();
   }
-}
-
-/** Says how a project of the user's own reaches the lab's tailnet in place of Tailscale's. */
-async function tailnetHint({ directory }: Lab): Promise<string> {
-  const { tailnetSettings } = await import("../../lab/fleet/tailnet");
-  const settings = Object.entries(tailnetSettings(directory).config).map(
-    ([key, value]) => `  ${key}: ${JSON.stringify(value)}\n`,
-  );
-  return `That shell is on the lab's tailnet, whose API key is in ${directory.file("tailnet/config.json")}. In place of \`fleet pin tailscale\`, add these settings to your stack:\n${settings.join("")}`;
 }
 
 /** Runs the round if the lab was booted for it. Returns a failure, so that the recap comes first. */

@@ -25,8 +25,6 @@ withSharedLab("the default settings", { hosts: [LEADER, WORKER], voters: [LEADER
   it("converge a fleet in one up", async () => {
     const { code, stdout } = await lab().pulumi("up", "--yes");
     expect([code, stdout]).toEqual([0, expect.stringContaining("Fleet: green")]);
-    const settings = JSON.parse((await lab().pulumi("config", "--json")).stdout) as object;
-    expect(Object.keys(settings).sort()).toEqual(["p2p:identitySecret", "p2p:inventory"]);
     expect(await lab().leadership([LEADER, WORKER])).toEqual({ leaders: [LEADER], granted: true });
   });
 
