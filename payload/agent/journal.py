@@ -34,7 +34,7 @@ def open_log():
     return reply
 
 
-# Passwords that this run was given. Shorter ones would match ordinary words.
+# Passwords and tokens of addresses that this run was given. Shorter ones would match ordinary words.
 secrets = []
 SHORTEST_SECRET = 6
 LOGIN = r'(https?://|://(?=[^\s/"@]*:))[^\s/?#"<>]+(?=@)'
@@ -107,7 +107,7 @@ class Run:
                 step["status"] = "changed"
                 step["before"], step["after"] = (clipped(str(part), 500) for part in result)
         except Held as error:
-            step.update(status="held", error=clipped(str(error), 1000))
+            step.update(status="held", error=clipped(masked(str(error)), 1000))
         except OutOfTime:
             step.update(status="failed", error="out of time")
             raise
@@ -131,7 +131,7 @@ class Run:
         if text not in self.notes:
             if until_secrets and len(self.notes) < MOST_NOTES - 1:
                 self.more.setdefault("untilSecrets", []).append(len(self.notes))
-            self.notes.append(clipped(text, 400))
+            self.notes.append(clipped(masked(text), 400))
 
     def verdict(self):
         ok = self.error is None

@@ -1,6 +1,6 @@
 """Runs one phase: JSON on stdin, one line of JSON on stdout. Exits 0 whenever it could print that line."""
 import json, os, sys
-from agent import state, written_by
+from agent import journal, state, written_by
 from agent.facts import facts
 from agent.journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
 from agent.network import firewall
@@ -22,7 +22,8 @@ def run(phase, modules, packed):
     if phase == "facts":
         reply = os.fdopen(os.dup(1), "w")
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
-        return reply_with(reply, facts.collect(request, modules, packed))
+        journal.secrets += request.get("addressTokens", [])
+        return reply_with(reply, with_redacted_records(facts.collect(request, modules, packed)))
     import signal
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     signal.signal(signal.SIGPIPE, signal.SIG_IGN)
@@ -37,6 +38,18 @@ def run(phase, modules, packed):
         doing.error = doing.error or "out of time"
     verdict = doing.verdict()
     reply_with(reply, brief(verdict, MOST_OF_SUCCESS if verdict["ok"] else MOST_OF_VERDICT), MOST_OF_VERDICT)
+
+
+def with_redacted_records(found: dict) -> dict:
+    """Redacts the recorded errors, which agents before 0.14.0 wrote with the secrets that they quoted."""
+    last = found.get("lastRun") or {}
+    # A run compares the last error with the paths that it finds in the way.
+    records = [] if last.pop("isRedacted", False) else [last]
+    for one in (*records, found.get("pendingSwitch") or {}, *(found.get("history") or [])):
+        if one.get("error"):
+            from agent.logs import redaction
+            one["error"] = redaction.redact(one["error"])
+    return found
 
 
 def out_of_time(number, frame):
@@ -122,7 +135,7 @@ def record(doing: Run) -> None:
     if last and not last.get("ok", True) and doing.phase in LATER_PHASES.get(last["phase"], ()):
         return
     try:
-        state.update(lastRun={"id": doing.id, "phase": doing.phase, "node": doing.node, "at": now(), "ok": doing.error is None, "error": doing.error})
+        state.update(lastRun={"id": doing.id, "phase": doing.phase, "node": doing.node, "at": now(), "ok": doing.error is None, "error": doing.error, "isRedacted": True})
     except OSError as error:
         doing.error = doing.error or "the run could not be recorded: %s" % error
 
@@ -141,13 +154,15 @@ def guard(doing, action, request):
     """Reports an error outside the steps as an error of the run."""
     had_error = doing.error is not None
     try:
-        action(doing, contents.complete(request))
+        spec = contents.complete(request)
+        journal.secrets += spec.get("addressTokens", [])
+        action(doing, spec)
     except Failed as error:
-        doing.error = doing.error or str(error)
+        doing.error = doing.error or journal.masked(str(error))
     except Exception as error:
         import traceback
         traceback.print_exc()
-        doing.error = doing.error or "%s: %s" % (type(error).__name__, error)
+        doing.error = doing.error or journal.masked("%s: %s" % (type(error).__name__, error))
     if doing.error and not had_error:
         from agent.system import write_check
         doing.error += write_check.sizes_after(doing.error, request.get("aiServicePath"))

@@ -20,6 +20,7 @@ from agent.system import as_user, contents, inspection, logins, shell
 
 def problems(folder: NodeFolder, python: str) -> list[str]:
     logins.use(folder.logins())
+    journal.secrets += folder.prepare.get("addressTokens", [])
     found = []
     for trial in (source_problems(folder.prepare), venv_problems(folder.prepare["python"], python)):
         try:

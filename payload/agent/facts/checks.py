@@ -91,7 +91,9 @@ def scrape_of(target: dict[str, Any] | None) -> tuple[str, str]:
         return "untried", ""
     if target["health"] == "up":
         return "works", ""
-    return "fails", target["lastError"].rpartition(": ")[2][:200]
+    from agent.logs import redaction
+
+    return "fails", redaction.redact(target["lastError"]).rpartition(": ")[2][:200]
 
 
 def get(port: int, url_path: str) -> dict[str, Any] | None:

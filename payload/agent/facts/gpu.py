@@ -149,6 +149,12 @@ def take_lock(handle: int) -> bool:
     return True
 
 
+def quoted(text: str) -> str:
+    from agent.logs import redaction
+
+    return redaction.redact(text)[:250]
+
+
 def judge(code: int, output: str) -> tuple[int | None, str | None]:
     """Returns the number of GPUs and the error, from nvidia-smi's exit code and output."""
     lines = [line.strip() for line in output.splitlines() if line.strip()]
@@ -156,6 +162,6 @@ def judge(code: int, output: str) -> tuple[int | None, str | None]:
     if code:
         ending = f"exit code {code}" if code > 0 else f"signal {-code}"
         words = [ending, EXIT_CODES.get(code), *(faults or lines)[:1]]
-        return None, "nvidia-smi fails: " + ", ".join(word for word in words if word)[:250]
+        return None, "nvidia-smi fails: " + quoted(", ".join(word for word in words if word))
     found = [line for line in lines if line not in faults and not line.startswith("WARNING")]
-    return len(found), f"nvidia-smi reports: {faults[0][:250]}" if faults else None
+    return len(found), f"nvidia-smi reports: {quoted(faults[0])}" if faults else None

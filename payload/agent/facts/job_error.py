@@ -14,11 +14,11 @@ def from_exception(text: str) -> str:
     _, found, rest = text[-READ_LENGTH:].rpartition('\n  File "')
     lines = rest.split("\n")[1:] if found else []
     first = next((index for index, line in enumerate(lines) if line[:1].strip()), len(lines))
-    return " ".join(" ".join(lines[first:]).split())
+    return "\n".join(lines[first:])
 
 
 def both_ends(text: str, length: int) -> str:
-    """Drops whole words from the middle. A URL that was cut could escape password redaction."""
+    """Drops whole words from the middle."""
     if len(text) <= length:
         return text
     head = text[: length // 3].rsplit(" ", 1)[0]
@@ -28,6 +28,11 @@ def both_ends(text: str, length: int) -> str:
 
 def shorten(text: str) -> str:
     """Returns the cause, shortened further if JSON escapes (up to 12 bytes each) inflate it."""
-    cause = from_exception(text) or text
+    if not text:
+        return text
+    from agent.logs import redaction
+
+    exception = from_exception(text)
+    cause = " ".join(redaction.redact(exception).split()) or redaction.redact(text)
     short = both_ends(cause, MAX_LENGTH)
     return short if len(json.dumps(short)) <= 2 * MAX_LENGTH else both_ends(cause, MAX_LENGTH // 4)

@@ -6,7 +6,7 @@ import os
 import time
 
 from agent.facts import job_queue, newest
-from agent.release import health, release, running_jobs
+from agent.release import daemon_env, health, release, running_jobs
 from agent.system import inspection
 
 # Importing `typing` at run time would slow down every status query.
@@ -24,9 +24,6 @@ LIMITS = {
 }
 REPORTED_KINDS = ("selfplay", "training")
 JOB_KINDS = (*REPORTED_KINDS, "evaluation", "other")
-COORDINATOR_VARIABLE = "RINGRIFT_IS_COORDINATOR"
-FLAGS = {"1": True, "true": True, "yes": True, "0": False, "false": False, "no": False}
-ENV_FILE_BYTES = 1 << 16
 # The search for the newest game or model file reads at most this many directory entries.
 PROBE_BUDGET = 80
 # A container's GPU devices keep the host's numbering, so /dev/nvidia0 may be absent.
@@ -44,24 +41,6 @@ def process_environment(pids: list[int | None]) -> dict[str, str]:
     digest = release.current()
     current = release.load(digest) if digest else None
     return dict(current["launch"]["environment"]) if current else {}
-
-
-def with_env_file(environment: dict[str, str], folder: str) -> dict[str, str]:
-    """Adds `.env.local` as the daemon does: the first value counts, and nothing is overridden."""
-    try:
-        handle = os.open(folder + "/.env.local", os.O_RDONLY | os.O_NONBLOCK)
-        try:
-            text = os.read(handle, ENV_FILE_BYTES).decode("utf-8", "replace")
-        finally:
-            os.close(handle)
-    except OSError:
-        return environment
-    merged = dict(environment)
-    for line in text.splitlines():
-        name, separator, value = line.partition("=")
-        if separator and name.strip() != COORDINATOR_VARIABLE:
-            merged.setdefault(name.strip(), value.strip().strip('"').strip("'"))
-    return merged
 
 
 def limits(environment: dict[str, str]) -> dict[str, int]:
@@ -85,13 +64,15 @@ def expected_jobs(
 
     def is_enabled(kind: str) -> bool:
         variable = environment.get(f"RINGRIFT_{kind.upper()}_ENABLED", "")
-        return FLAGS.get(variable.lower(), switches.get(kind, not is_coordinator(environment)))
+        return daemon_env.FLAGS.get(
+            variable.lower(), switches.get(kind, not is_coordinator(environment))
+        )
 
     return {"selfplay": is_enabled("selfplay"), "training": has_gpu and is_enabled("training")}
 
 
 def is_coordinator(environment: dict[str, str]) -> bool:
-    return FLAGS.get(environment.get(COORDINATOR_VARIABLE, "").lower(), False)
+    return daemon_env.FLAGS.get(environment.get(daemon_env.COORDINATOR_VARIABLE, "").lower(), False)
 
 
 def percent(value: object) -> float | None:
@@ -171,7 +152,7 @@ def fact(
 ) -> dict[str, Any]:
     """Returns the full workload report. `pids` are the processes on the daemon's port."""
     folder = request["aiServicePath"]
-    environment = with_env_file(process_environment(pids), folder)
+    environment = daemon_env.with_env_file(process_environment(pids), folder)
     found = describe(answers, environment, request["work"], running_jobs.with_evaluation())
     found["agesEstimated"] = False
     for kind in newest.KINDS:

@@ -11,7 +11,7 @@ from typing import TypedDict
 from agent.journal import say
 from agent.logs import output, python_errors, redaction
 from agent.paths import STATE
-from agent.release import history, release, switch_journal
+from agent.release import history, switch_journal
 from agent.system import causes, files
 
 FILE = STATE + "/log-errors.json"
@@ -106,8 +106,7 @@ def remember(manager: str, started: float | None) -> None:
 
 def quote(error: python_errors.Error) -> dict[str, object]:
     # Redact before truncating, because a truncated secret would not be recognized.
-    secrets = redaction.secrets_of(release.load(release.current()))
-    line = " ".join(causes.lines_of(redaction.redact(error.line, secrets)))
+    line = " ".join(causes.lines_of(redaction.redact(error.line)))
     start = max(0, line.find(error.words) - CONTEXT_LENGTH) if len(line) > QUOTE_LENGTH else 0
     end = start + QUOTE_LENGTH
     text = "... " * (start > 0) + line[start:end] + " ..." * (end < len(line))

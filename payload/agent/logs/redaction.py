@@ -1,24 +1,24 @@
-"""Removes secrets from the output of the daemon and user commands before it leaves the host."""
+"""
+Removes secrets from a program's output. Whatever the agent or the exporter quotes passes `redact`
+before it is cut. Commits, digests, names and paths that a run compares must not, because the
+patterns would mask them.
+"""
 
 from __future__ import annotations
 
 import contextlib
+import json
+import os
 import re
-from urllib.parse import quote, unquote
+from typing import Any, Iterator, Mapping
 
 from agent import journal, state
-from agent.facts import workload
+from agent.paths import CURRENT, SUPPORT
 from agent.release import daemon_env
-from agent.release.content import Release
 from agent.system import files
+from forwarder import known_secrets
+from forwarder.known_secrets import BLANK
 
-MASK = "[secret]"
-# This noncharacter replaces each character of a secret, so that positions in the text stay valid.
-BLANK = "\uffff"
-# Shorter secrets are not masked, because they would match ordinary words.
-MIN_SECRET_LENGTH = 4
-# The last segment of a secret URL's path is taken for a token from this length on.
-MIN_TOKEN_LENGTH = 10
 SECRET_NAMES = (*daemon_env.SECRET_WORDS, "WEBHOOK", "DSN")
 # These patterns find secrets by their shape. Group 1 is kept, and the rest of the match is masked.
 PATTERNS = (
@@ -26,7 +26,7 @@ PATTERNS = (
     r"(?i)(\b(?:bearer|basic) )[\w.~+/=-]{8,}",
     r"""(?i)((?:key|token|secret|pass(?:word|wd|phrase)?|credentials?|auth)["']?(?:=|: ?| = ))"""
     # The lookahead spares error messages such as "cannot get token: no module named x".
-    r"""(?!(?<=: )(?:name|cannot|no|module|'\w+' object) )(?:"[^"]*"|'[^']*'|[^\s,;&]+)""",
+    r"""(?!(?<=: )(?:name|cannot|unable|no|module|API|'\w+' object) )(?:"[^"\n]*"|'[^'\n]*'|[^\s,;&]+)""",
     r"""(?i)(--[\w-]{0,40}(?:key|token|secret|password)(?:["'], ["']| ))[^\s"']+""",
     r"(hooks\.slack\.com/|/webhooks?/)\S+",
     r"(://[^\s?]{1,300}\?)\S+",
@@ -35,48 +35,46 @@ PATTERNS = (
 )
 
 
-def secrets_of(release: Release) -> list[str]:
-    """Returns the secret values that a release's programs may know."""
+def secret_variables(release: Mapping[str, Any]) -> list[str]:
+    """Returns the values of a release's plain variables whose names suggest a secret."""
     launch = release["launch"]
-    variables = workload.with_env_file(launch["environment"], launch["workingDirectory"])
-    values = [
+    variables = daemon_env.with_env_file(launch["environment"], launch["workingDirectory"])
+    return [
         value
         for name, value in variables.items()
         if any(word in name.upper() for word in SECRET_NAMES)
-        and value.lower() not in workload.FLAGS
+        and value.lower() not in daemon_env.FLAGS
+        and not (value.startswith("/") and os.path.exists(value))
     ]
-    values += [files.text_of(path) for path in state.load()["secrets"]]
-    # Ignore a missing or damaged secrets file: the daemon could not have started with it.
-    with contextlib.suppress(OSError, ValueError):
-        values += daemon_env.secrets_of(dict(release)).values()
-    return values
 
 
-def url_parts(secret: str) -> set[str]:
-    """Returns the parts of a secret's URLs that HTTP clients print without the host."""
-    parts = set()
-    for target in re.findall(r"""(?i)https?://[^/?\s,]+/*([^\s,"'#]+)?""", secret):
-        path, _, query = target.partition("?")
-        path = path.rstrip("/")
-        token = path.rpartition("/")[2]
-        parts |= {"/" + path, query, token if len(token) >= MIN_TOKEN_LENGTH else ""}
-    # Clients normalize the percent-encoding.
-    decoded = {unquote(part) for part in parts}
-    return parts | decoded | {quote(part, "/:@!$&()*+;=", errors="replace") for part in decoded}
+def secrets_in_files(release: Mapping[str, Any]) -> Iterator[str]:
+    # Only root can read the agent's record, so the release's own list is used too.
+    paths = {*state.load()["secrets"], *release.get("secrets", ())}
+    paths.update(files.matching(daemon_env.SECRET_ENV + "*"))
+    for path in paths:
+        # The daemon could not have read a missing or damaged file either.
+        with contextlib.suppress(OSError, ValueError):
+            text = files.text_of(path)
+            is_variables = path.startswith(daemon_env.SECRET_ENV)
+            yield from json.loads(text).values() if is_variables else [text]
+    for path in files.matching(SUPPORT + "/*/proxy.env"):
+        with contextlib.suppress(OSError):
+            yield from re.findall(known_secrets.PASSWORD, files.text_of(path))
+
+
+def secrets_of(release: Mapping[str, Any] | None = None) -> list[str]:
+    """Returns every secret that this host has from us, by default with its current release."""
+    if release is None:
+        with contextlib.suppress(OSError, ValueError):
+            release = json.loads(files.text_of(CURRENT + "/release.json"))
+    variables = secret_variables(release) if release else []
+    return [*journal.secrets, *variables, *secrets_in_files(release or {})]
 
 
 def merged(*versions: str) -> str:
     """Returns the text with every blank that one of its versions has."""
     return "".join(BLANK if BLANK in column else column[0] for column in zip(*versions))
-
-
-def blank_known(text: str, secrets: list[str]) -> str:
-    lines = {line.strip() for value in secrets for line in value.splitlines()}
-    lines |= {part for line in lines for part in url_parts(line)}
-    # An exception prints a value with its special characters escaped.
-    forms = lines | {repr(line)[1:-1] for line in lines}
-    present = [form for form in forms if len(form) >= MIN_SECRET_LENGTH and form in text]
-    return merged(text, *(text.replace(form, BLANK * len(form)) for form in present))
 
 
 def blank_patterns(text: str) -> str:
@@ -85,8 +83,13 @@ def blank_patterns(text: str) -> str:
     return text
 
 
-def redact(text: str, secrets: list[str]) -> str:
+def redact(text: str, secrets: list[str] | None = None) -> str:
+    """Masks `secrets`, by default those of this host, and whatever has the shape of a secret."""
+    if not text:
+        return text
+    known = known_secrets.blank(text, secrets_of() if secrets is None else secrets)
+    if known == text:
+        return known_secrets.masked(blank_patterns(text))
     # A known secret may contain the word by which a pattern finds another, or a space at which the
     # pattern would stop. So patterns search the text both with and without the known secrets.
-    blanked = merged(blank_patterns(text), blank_patterns(blank_known(text, secrets)))
-    return re.sub(BLANK + "+", MASK, blanked)
+    return known_secrets.masked(merged(blank_patterns(text), blank_patterns(known)))

@@ -131,7 +131,8 @@ def other_settings(argv, output):
 
 def reason(output, code):
     """The most useful line of `tailscale up`'s output."""
-    lines = [line.strip() for line in output.splitlines() if line.strip()]
+    from agent.logs import redaction
+    lines = [line.strip() for line in redaction.redact(output).splitlines() if line.strip()]
     told = [line.replace("backend error: ", "") for line in lines if "backend error" in line or "invalid" in line or "limit" in line]
     if code == 124 or any("timeout" in line.lower() or "deadline" in line for line in lines[-1:]):
         return "the control server did not accept the login within 60 s: %s" % (told or lines or ["no answer"])[-1][:300]

@@ -11,6 +11,7 @@ import os
 from agent import state
 from agent.facts import gpu
 from agent.journal import Held
+from agent.logs import redaction
 from agent.paths import NEXT_VENV, STATE, VENV
 from agent.python import cuda_links, distributions, runtime
 from agent.release import daemon_env, release
@@ -113,7 +114,7 @@ class Torch:
         if MARK not in output:
             return f"its import ended with {code}: {shell.last_words(output)}"[:200]
         answer = json.loads(output.rpartition(MARK)[2].splitlines()[0])
-        return " ".join(answer.split())[:200] if answer else None
+        return " ".join(redaction.redact(answer).split())[:200] if answer else None
 
     def recorded(self, driver: str) -> dict[str, Any] | None:
         """Returns the cached result. A failure expires at a restart, which may repair the GPU."""

@@ -71,7 +71,9 @@ def check(python, modules, user, how="import", bytecode=""):
     code, output = run([python, "-Bc", IMPORT, how, bytecode] + list(modules), timeout=60, user=user, quiet=True)
     for line in reversed(output.splitlines()):
         if line.startswith("[{"):
-            return tuple(json.loads(line))
+            from agent.logs import redaction
+            lacking, *found = json.loads(line)
+            return ({name: redaction.redact(error) for name, error in lacking.items()}, *found)
     return {name: "the interpreter ended with %d: %s" % (code, last_words(output)) for name in modules}, [], []
 
 

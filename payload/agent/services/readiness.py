@@ -56,5 +56,8 @@ def unready(ready, argv=(), user=None):
             return "%s: %s" % (ready["url"], "status %d" % status if status else body)
         return other_tunnel(ready["url"], list(argv))
     code, output = run(ready["argv"], timeout=5, user=user, quiet=True)
-    words = " ".join(output.split())[-200:]
-    return None if code == 0 else "%s: exit %d%s" % (os.path.basename(ready["argv"][0]), code, ": " + words if words else "")
+    if code == 0:
+        return None
+    from agent.logs import redaction
+    words = " ".join(redaction.redact(output).split())[-200:]
+    return "%s: exit %d%s" % (os.path.basename(ready["argv"][0]), code, ": " + words if words else "")

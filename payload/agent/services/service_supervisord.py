@@ -29,7 +29,8 @@ def refusal(code: int, output: str) -> "str | None":
     errors = [line for line in others if "error" in line.lower() or line.endswith(("refused connection", "no such file"))]
     if not errors and (code == 0 or is_explained):
         return None
-    said = " ".join(others) or "exit %d" % code
+    from agent.logs import redaction
+    said = redaction.redact(" ".join(others)) or "exit %d" % code
     return re.sub(r"error: <class [^>]*>, |: file: \S+ line: \d+", "", said)[:600]
 
 
@@ -139,8 +140,9 @@ class Supervisord:
 
     def restarts(self, error: str) -> int:
         """Exits since the program was last stopped on purpose. Where supervisord keeps no log, how often the program's own has `error`."""
+        from agent.logs import redaction
         log = self.main_log()
-        return len(exits(self.name, log)) if "spawned: " in log else self.tail(200).count(error)
+        return len(exits(self.name, log)) if "spawned: " in log else redaction.redact(self.tail(200)).count(error)
 
     def last_exit(self) -> "tuple[str, str | None]":
         """Returns the output before the last exit, and how the program ended, unless it was stopped on purpose since."""

@@ -48,7 +48,9 @@ def recent_fact(service: "Systemd | Supervisord") -> dict:
 
 def why_ended(service: "Systemd | Supervisord") -> "str | None":
     """Returns the cause of a service's last exit."""
-    return last_error(*service.last_exit())
+    from agent.logs import redaction
+    output, ending = service.last_exit()
+    return last_error(redaction.redact(output), ending)
 
 
 def failure(service: "Systemd | Supervisord", fact: "dict | None") -> dict:

@@ -32,8 +32,11 @@ def last_error(record: dict[str, Any]) -> str | None:
     """Returns how the program last exited, with its last error or else its last line of output."""
     if "ending" not in record:
         return None
-    lines = record["output"].strip().splitlines()
-    cause = services.last_error(record["output"]) or (lines[-1].strip()[:400] if lines else None)
+    from agent.logs import redaction
+
+    output = redaction.redact(record["output"])
+    lines = output.strip().splitlines()
+    cause = services.last_error(output) or (lines[-1].strip()[:400] if lines else None)
     return f"{record['ending']}: {cause}" if cause else str(record["ending"])
 
 

@@ -193,7 +193,9 @@ def saved_name() -> str:
 
 def reason(output: str) -> str:
     """Returns git's first error, the two lines before it (as from ssh), and its last error."""
-    lines = [line.strip() for line in output.splitlines()]
+    from agent.logs import redaction
+
+    lines = [line.strip() for line in redaction.redact(output).splitlines()]
     lines = [one for one in lines if one and not one.lower().startswith(("warning:", "hint:"))]
     errors = [index for index, line in enumerate(lines) if line.startswith(("fatal:", "error:"))]
     if not errors:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from agent.logs import redaction
 from agent.system.shell import last_words
 
 INTERRUPTED = "dpkg was interrupted"
@@ -14,8 +15,9 @@ NO_SPACE = ("No space left on device", "enough free space")
 
 
 def lines_of(output: str) -> list[str]:
-    """Splits the output into lines, and removes the credentials from URLs."""
-    return [line.strip() for line in re.sub(r"://[^/\s]*@", "://", output).splitlines()]
+    """Splits the output into lines, and removes the credentials from URLs and other secrets."""
+    text = redaction.redact(re.sub(r"://[^/\s]*@", "://", output))
+    return [line.strip() for line in text.splitlines()]
 
 
 def line_with(output: str, *words: str) -> str:
@@ -43,7 +45,7 @@ def failed_packages(output: str) -> list[str]:
 
 def dpkg_error(output: str) -> str:
     found = re.search(r"(?m)^dpkg: (?:unrecoverable fatal )?error.*(?:\s*\n .*)?", output)
-    return " ".join(found.group().split())[:300] if found else ""
+    return " ".join(redaction.redact(found.group()).split())[:300] if found else ""
 
 
 def explain(install: str, update: str, malformed_files: list[str]) -> str:

@@ -24,7 +24,7 @@ known: list[dict[str, str]] = []
 
 def use(given: list[dict[str, str]]) -> None:
     known[:] = given
-    journal.secrets[:] = [one["password"] or one["user"] for one in given]
+    journal.secrets += [one["password"] or one["user"] for one in given]
 
 
 def forget() -> None:

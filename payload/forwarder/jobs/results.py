@@ -4,6 +4,9 @@ once (POST /work/complete), and the leader fetches a trained model only after th
 
 The leader does not check who sends a report, so a late one could complete a job that was given to
 another node. A report is therefore resent only while the queue shows the job as claimed by us.
+
+A failure (POST /work/fail) is sent once, without this node's secret variables: the leader stores
+and shows the error, and may not know those secrets.
 """
 
 from __future__ import annotations
@@ -15,7 +18,9 @@ from typing import Any
 
 from forwarder import disk_thread
 from forwarder.http.exchange import Exchange
+from forwarder.jobs.claims import FAIL
 from forwarder.jobs.drain import JSON, send_whole
+from forwarder.jobs.failures import without_secrets
 from forwarder.jobs.leader_queue import LeaderQueue
 from forwarder.jobs.result_store import MAX_TEXT, UNSENT, Result, ResultStore, read_report, shown_id
 from forwarder.routing.own_request import Answer, NoAnswer
@@ -45,8 +50,8 @@ class Results:
     @staticmethod
     def is_report(exchange: Exchange) -> bool:
         request, length = exchange.request, exchange.body.length
-        is_complete = request.method == b"POST" and request.target == COMPLETE
-        return is_complete and 0 < (length or 0) <= MAX_REPORT_BYTES
+        is_ending = request.method == b"POST" and request.target in (COMPLETE, FAIL)
+        return is_ending and 0 < (length or 0) <= MAX_REPORT_BYTES
 
     async def pass_on(self, exchange: Exchange, receiver: str) -> None:
         """Stores the daemon's report, then forwards it. Responds with 202 if it must be resent."""
@@ -55,7 +60,11 @@ class Results:
         await exchange.client.pump(exchange.body, None, tee=body.extend)
         exchange.client.patience = None
         lines = exchange.request.lines(DROPPED_HEADERS)
-        result = read_report(bytes(body), self._fleet.settings.node, self._queue.credentials(lines))
+        target, node, result = exchange.request.target, self._fleet.settings.node, None
+        if target == FAIL:
+            body[:] = without_secrets(bytes(body))
+        else:
+            result = read_report(bytes(body), node, self._queue.credentials(lines))
         if result is not None:
             self._store.put(result)
             self._in_flight.add(result.work_id)
@@ -63,7 +72,7 @@ class Results:
         answer = None
         try:
             await disk_thread.catch_up(DISK_SECONDS)
-            answer = await self._queue.send(receiver, b"POST " + COMPLETE, lines, bytes(body))
+            answer = await self._queue.send(receiver, b"POST " + target, lines, bytes(body))
             reason = answer.describe()
         except NoAnswer as error:
             reason = str(error)

@@ -1,0 +1,31 @@
+"""Removes this node's secret variables from the error that its daemon reports for a job."""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import json
+
+from forwarder import known_secrets
+from forwarder.jobs.claims import MALFORMED
+
+# The daemon's user owns these files, and also runs the forwarder.
+SECRET_ENV = "/etc/ringrift/secret-env-"
+
+
+def secret_values() -> list[str]:
+    values: list[str] = []
+    for path in glob.glob(SECRET_ENV + "*"):
+        with contextlib.suppress(OSError, *MALFORMED), open(path, "rb") as stream:
+            values += json.load(stream).values()
+    return values
+
+
+def without_secrets(body: bytes) -> bytes:
+    """Returns the body of POST /work/fail. It is unchanged unless its error has a secret."""
+    with contextlib.suppress(*MALFORMED):
+        report = json.loads(body)
+        error = known_secrets.masked(known_secrets.blank(report["error"], secret_values()))
+        if isinstance(report["error"], str) and error != report["error"]:
+            return json.dumps({**report, "error": error}).encode()
+    return body
