@@ -70,8 +70,7 @@ class Admin(RequestServer):
         lines += ['p2p_path_active{path="%s",peer="%s"} 1' % (choice.active.key, name) for name, choice in peers.items() if choice.active]
         kept = self.fleet.results.report()
         lines += ['p2p_results_kept{state="%s"} %d' % (state, kept[state]) for state in ("waiting", "refused")]
-        if self.fleet.settings and self.fleet.settings.identity:
-            lines.append("p2p_role_refusals_total %d" % self.fleet.trust.refusals.total)
+        lines.append("p2p_role_refusals_total %d" % self.fleet.trust.refusals.total)
         return "\n".join(lines).encode() + b"\n" + facts
 
 
@@ -97,7 +96,6 @@ def show_peer(peer):
         "active": active.key if active else None,
         "reachable": peer.choice.reachable(),
         "daemon": peer.daemon,
-        "clockSkewMilliseconds": peer.skew,
         "requests": peer.under_way,
         "paths": [
             {
@@ -124,14 +122,13 @@ def summary(fleet):
         "pid": os.getpid(),
         "uptimeSeconds": round(time.monotonic() - fleet.began, 1),
         "settings": fleet.digest,
-        "mistake": "; ".join([*([fleet.mistake] if fleet.mistake else []), *(why for what, why in fleet.watch.refusals.items() if what != "encryption")]) or None,
+        "mistake": "; ".join([*([fleet.mistake] if fleet.mistake else []), *fleet.watch.refusals.values()]) or None,
         "waiting": fleet.waiting(),
         "notListening": fleet.listeners.unbound,
         "yielding": fleet.listeners.yielding,
         # The daemon's callers need no token of their own: each host's forwarder gives them its daemon's.
         "lendsToken": fleet.daemon_token.release is not None and fleet.daemon_token.problem is None,
         "tokenProblem": fleet.daemon_token.problem,
-        "encryptionProblem": fleet.secrets.encryption_problem(),
         "eventsProblem": fleet.events.problem,
         "tailnetProblem": fleet.tailnet_problem,
         "daemon": fleet.daemon,

@@ -3,13 +3,12 @@ import asyncio, hashlib, os, resource, sys, time
 from forwarder import disk_thread
 from forwarder.admin import Admin
 from forwarder.auth.daemon_token import DaemonToken
-from forwarder.auth.signed.identity import ANYBODY, NODES, Gate
 from forwarder.auth.trust import Trust
-from forwarder.clock import Clock
+from forwarder.clock import steady_clock
 from forwarder.config import settings as files
 from forwarder.config.list_updates import ListUpdates
 from forwarder.config.secret_files import SecretFiles
-from forwarder.config.settings import Mistake, Node
+from forwarder.config.settings import Node
 from forwarder.config.watch import Watch, stamp
 from forwarder.events import LONGEST, Events, write_whole
 from forwarder.http.connection_limit import ConnectionLimit, limits
@@ -35,7 +34,7 @@ from forwarder.routing.tailnet_callers import TailnetCallers
 from forwarder.routing.outbound import Outbound
 from forwarder.routing.own_address import OwnAddress
 from forwarder.routing.peer import Peer
-from forwarder.routing.ping import Prober, ask
+from forwarder.routing.ping import Prober
 
 LOOK = 2.0
 # Seconds between two questions to tailscaled: while something is missing or down on the tailnet, and else.
@@ -54,14 +53,12 @@ class Fleet:
         self.settings = None
         self.name = b""
         self.digest = self.mistake = None
-        self.gate = None
         self.daemon_token = DaemonToken()
         self.dialler = Dialler()
         folder = os.path.dirname(nodes or "")
         self.drain, self.pending = Drain(os.path.join(folder, "drain")), PendingSwitch(self, folder)
         self.activity = Activity()
         self.events = Events(state and os.path.join(state, "events.jsonl"), self.say)
-        self.clock = Clock(state and os.path.join(state, "clock"))
         self.watch = Watch(self.events)
         self.secrets = SecretFiles(self.watch)
         self.trust, self.list_updates = Trust(self), ListUpdates(self)
@@ -73,7 +70,7 @@ class Fleet:
         self.hub, self.relay_pages, self.relays = Hub(self), RelayPages(self), Relays(self)
         self.admin = Admin(self)
         self.leadership = Leadership(state, self.events)
-        self.absence = Absence(state, lambda: self.clock.now() / 1000)
+        self.absence = Absence(state, steady_clock())
         self.peers = {}
         self.probes = {}
         self.listeners = Listeners(self)
@@ -81,9 +78,6 @@ class Fleet:
         self.began = time.monotonic()
         self.daemon = "unknown"
         self._own = self.nodes_text = b"{}"
-        # Nodes that the entry told of, where this host's own list is to be completed by it.
-        self.learned = {}
-        self._learn_at = 0.0
         # Devices of the tailnet, and why tailscaled could not be asked for them.
         self.devices, self.tailnet_problem = [], None
         self.callers, self._has_tailscaled = TailnetCallers(), False
@@ -111,11 +105,10 @@ class Fleet:
 
     def waiting(self):
         """What is missing before anybody can be served."""
-        found = [] if self.settings else [self.mistake or "no settings"]
-        found += filter(None, [self.trust.obstacle()])
-        if self.settings:
-            found += ["not listening yet"] if self.listeners.is_starting else self.listeners.closed_door()
-        return found
+        if not self.settings:
+            return [self.mistake or "no settings"]
+        found = list(filter(None, [self.trust.obstacle()]))
+        return found + (["not listening yet"] if self.listeners.is_starting else self.listeners.closed_door())
 
     # --- running --------------------------------------------------------------------
 
@@ -145,7 +138,6 @@ class Fleet:
         if self.settings:
             self.relays.sweep()
         self.events.save()
-        self.clock.save()
 
     async def _look_at_daemon(self):
         if self.settings:
@@ -179,7 +171,6 @@ class Fleet:
             self.trust.look()
             self._look_at_leader()
             await self.listeners.bind()
-            await self._ask_entry()
 
     def _look_at_leader(self) -> None:
         self.leadership.check(self.settings.node, self.settings.leader)
@@ -197,7 +188,7 @@ class Fleet:
             return
         self._seen["settings"] = now
         try:
-            own, nodes = files.read(self.own), files.complete(files.read(self.nodes), self.learned)
+            own, nodes = files.read(self.own), files.read(self.nodes)
             fresh, nodes = self.list_updates.newest(own, nodes, files.parse(own, nodes, self.devices))
         except OSError as error:
             # Such as too many open files: the next look may succeed.
@@ -245,7 +236,7 @@ class Fleet:
         self.inbound.most, self.outbound.most = limits(descriptors, len(fresh.nodes), int(fresh.inboundConnections), int(fresh.outboundConnections))
         self._own, self.nodes_text = own, nodes
         self._arrange()
-        if old and fresh.identity:
+        if old:
             self.door.forget(old.nodes.keys() - fresh.nodes.keys())
         if is_new:
             self.events.add("settings", reason="%s with %d peers" % (digest, len(fresh.peers)))
@@ -298,47 +289,15 @@ class Fleet:
                 peer.arrange(node)
                 peer.wanted.set()
             else:
-                peer = self.peers[name] = Peer(node, self, ANYBODY if node.number == 0 else None)
+                peer = self.peers[name] = Peer(node, self)
                 peer.listener = Outbound(peer)
                 self.probes[name] = self.spawn(Prober(peer).run())
         self.relays.arrange()
 
-    async def _ask_entry(self):
-        """A host that knows only the entry gets the list of nodes from whoever answers there."""
-        if self.settings.identity:
-            # Only a voter's certificate vouches for a list then (list_updates.py).
-            if self.learned:
-                self.learned = {}
-                self._seen.pop("settings", None)
-            return
-        if not self.settings.learns or ENTRY not in self.peers or not self.secrets.keys or time.monotonic() < self._learn_at:
-            return
-        self._learn_at = time.monotonic() + 5
-        try:
-            _, body, _ = await ask(self.peers[ENTRY], "cloudflare", NODES)
-            found = files.nodes_of(body)
-        except (Failed, Mistake) as failure:
-            self.events.add("entry", reason=str(failure))
-            self._learn_at = time.monotonic() + 15
-            return
-        self._learn_at = time.monotonic() + 300
-        if found != self.learned:
-            self.learned = found
-            self._seen.pop("settings", None)
-            self._look_at_settings()
-
     def _look_at_secrets(self):
         settings = self.settings
         self.daemon_token.point(settings.release_file, settings.token_prefix)
-        has_new_keys, keys = self.secrets.look(settings), self.secrets.keys
-        if keys and (self.gate is None or self.gate.node != self.name):
-            self.gate = Gate(self.name, self.clock.now(), keys)
-        if not keys:
-            self.gate = None
-        elif has_new_keys:
-            self.gate.keys = keys
-            for peer in self.peers.values():
-                peer.key_index = 0
+        self.secrets.look(settings)
         if settings.ca_file:
             self.watch.read("certificates", settings.ca_file, self.dialler.trust)
         is_new = not settings.ca_file and self.watch.forget("certificates")

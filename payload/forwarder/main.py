@@ -29,7 +29,6 @@ def main(argv):
         except asyncio.CancelledError:
             fleet.events.add("stopped", reason="told to")
             fleet.events.save()
-            fleet.clock.save(True)
 
     asyncio.run(run())
 

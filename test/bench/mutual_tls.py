@@ -1,11 +1,10 @@
-"""What mutual TLS costs beside signed requests, in one run on loopback. Needs `openssl`.
+"""What a forwarder costs that knows many nodes, in one run on loopback. Needs `openssl`.
 
 python3 test/bench/mutual_tls.py [--nodes 500] [--seconds 3] [--python PATH]
 """
 
 import argparse
 import contextlib
-import hashlib
 import http.client
 import json
 import multiprocessing
@@ -13,7 +12,6 @@ import os
 import pathlib
 import resource
 import socket
-import ssl
 import statistics
 import subprocess
 import sys
@@ -22,66 +20,34 @@ import time
 
 sys.dont_write_bytecode = True
 
-from paths import ROOT, download, latency, serve_origin
+from paths import ROOT, download, identities, latency, serve_origin
 
 FIRST_NUMBER = 3_900_000
 ROUNDS = 5
-ROOT_EXTENSIONS = "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign"
-NODE_EXTENSIONS = (
-    "basicConstraints=critical,CA:FALSE\nkeyUsage=critical,digitalSignature\n"
-    "extendedKeyUsage=serverAuth,clientAuth\nauthorityKeyIdentifier=keyid"
-)
 
 
-def issue(folder, name):
-    """Writes NAME.pem, the key and its certificate, and returns the fingerprint."""
-
-    def openssl(words, text=None):
-        command = ["openssl", *words.split()]
-        done = subprocess.run(command, cwd=folder, input=text, capture_output=True, check=True)
-        return done.stdout
-
-    is_root = name == "root"
-    extensions = ROOT_EXTENSIONS if is_root else NODE_EXTENSIONS
-    (folder / "extensions").write_text(extensions + "\nsubjectKeyIdentifier=hash\n")
-    request = openssl(f"req -new -newkey ed25519 -nodes -keyout {name}.key -subj /CN={name}")
-    signer = "-signkey root.key" if is_root else "-CA root.crt -CAkey root.key -CAcreateserial"
-    certificate = openssl(f"x509 -req {signer} -extfile extensions", request)
-    (folder / f"{name}.crt").write_bytes(certificate)
-    write_secret(folder / f"{name}.pem", (folder / f"{name}.key").read_bytes() + certificate)
-    return hashlib.sha256(ssl.PEM_cert_to_DER_cert(certificate.decode())).hexdigest()
-
-
-def write_secret(path, data):
-    path.touch(0o600)
-    path.write_bytes(data)
-
-
-def write_nodes(folder, ports, count, fingerprints):
+def write_nodes(folder, ports, count, listed):
     """a and b run; the others are only known, and have no path."""
     nodes = {
         f"n{index}": {"fingerprint": f"{index:064x}", "role": "worker"} for index in range(2, count)
     }
     for index, name in enumerate("ab"):
         address = f"127.0.0.1:{ports + index}"
-        nodes[name] = {"fingerprint": fingerprints[name], "role": "voter", "tailscale": address}
+        nodes[name] = {**listed[name], "tailscale": address}
     for index, name in enumerate(sorted(nodes)):
         nodes[name].update(number=FIRST_NUMBER + index)
     # Both forwarders listen on the same addresses, so each has a port of its own for them.
     for index, name in enumerate("ab"):
-        listed = {other: {**entry, "port": ports + 4 + index} for other, entry in nodes.items()}
-        (folder / f"nodes-{name}.json").write_text(json.dumps({"serial": 1, "nodes": listed}))
+        entries = {other: {**entry, "port": ports + 4 + index} for other, entry in nodes.items()}
+        (folder / f"nodes-{name}.json").write_text(json.dumps({"serial": 1, "nodes": entries}))
 
 
-def start(stack, options, folder, mode, ports, name):
+def start(stack, options, folder, ports, name):
     """Returns the process and the seconds until it is ready."""
     index = "ab".index(name)
     own = {"node": name, "daemonPort": options.port, "inboundHost": "127.0.0.1"}
     own.update(inboundPort=ports + index, adminPort=ports + 2 + index)
-    # The tailnet's path, on which the mode `off` adds no encryption of its own.
-    own.update(secretFile=str(folder.parent / "secret"), tailnet="tun")
-    files = {"file": str(folder.parent / f"{name}.pem"), "roots": str(folder.parent / "root.crt")}
-    own["identity"] = {"mode": mode, **files}
+    own.update(identity=identities.identity(folder, name), tailnet="tun")
     (folder / f"{name}.json").write_text(json.dumps(own))
     words = f"--settings {name}.json --nodes nodes-{name}.json --state state-{name}".split()
     began = time.monotonic()
@@ -94,7 +60,7 @@ def start(stack, options, folder, mode, ports, name):
     stack.callback(process.terminate)
     while not is_ready(own["adminPort"]):
         if time.monotonic() - began > 60 or process.poll() is not None:
-            raise SystemExit(f"the forwarder {name} did not start in mode {mode}")
+            raise SystemExit(f"the forwarder {name} did not start")
         time.sleep(0.02)
     return process, time.monotonic() - began
 
@@ -110,10 +76,7 @@ def is_ready(port):
 
 def hold_connections(stack, folder, port, count):
     """As many open connections as a voter has when every node watches it."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = False
-    context.load_verify_locations(folder / "root.crt")
-    context.load_cert_chain(folder / "a.pem")
+    context = identities.client_context(folder, "a")
     for _ in range(count):
         plain = socket.create_connection(("127.0.0.1", port), 30)
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -138,45 +101,27 @@ def processor_seconds(process):
 
 
 def measure(stack, options, folder):
-    issue(folder, "root")
-    fingerprints = {name: issue(folder, name) for name in "ab"}
-    write_secret(folder / "secret", b"a secret of the bench, for loopback\n")
-    number = FIRST_NUMBER + 1
-    b = f"127.{64 + (number >> 16)}.{number >> 8 & 255}.{number & 255}"
-    first_ports = {"off": options.port + 10, "required": options.port + 20}
-    running, times, speeds, spent, at_start = {}, {}, {}, {}, {}
-    for mode, ports in first_ports.items():
-        (folder / mode).mkdir()
-        write_nodes(folder / mode, ports, options.nodes, fingerprints)
-        running[mode] = [start(stack, options, folder / mode, mode, ports, name) for name in "ba"]
-        at_start[mode] = processor_seconds(running[mode][-1][0])
-        latency((b, ports + 4), 0.2)
-    # In turns, so that a busy moment of the machine meets both.
-    for _ in range(ROUNDS):
-        for mode, ports in first_ports.items():
-            before = sum(processor_seconds(process) for process, _ in running[mode])
-            times.setdefault(mode, []).extend(latency((b, ports + 4), options.seconds / ROUNDS))
-            after = sum(processor_seconds(process) for process, _ in running[mode])
-            spent[mode] = spent.get(mode, 0) + after - before
-            speeds.setdefault(mode, []).append(download((b, ports + 4), 64 << 20))
+    number, ports = FIRST_NUMBER + 1, options.port + 10
+    b = (f"127.{64 + (number >> 16)}.{number >> 8 & 255}.{number & 255}", ports + 4)
+    write_nodes(folder, ports, options.nodes, identities.issue(folder, "ab"))
+    running = [start(stack, options, folder, ports, name) for name in "ba"]
+    at_start = processor_seconds(running[-1][0])
+    latency(b, 0.2)
+    before = sum(processor_seconds(process) for process, _ in running)
+    times = latency(b, options.seconds)
+    spent = sum(processor_seconds(process) for process, _ in running) - before
     result = {
-        mode: {
-            "medianMilliseconds": round(statistics.median(times[mode]), 3),
-            "processorMillisecondsPerRequest": round(1000 * spent[mode] / len(times[mode]), 3),
-            "downloadMiBs": round(statistics.median(speeds[mode])),
-            "readySeconds": round(max(seconds for _, seconds in running[mode]), 2),
-            "processorSecondsUntilReady": at_start[mode],
-            "peakMB": max(peak_megabytes(process) for process, _ in running[mode]),
-        }
-        for mode in first_ports
+        "medianMilliseconds": round(statistics.median(times), 3),
+        "processorMillisecondsPerRequest": round(1000 * spent / len(times), 3),
+        "downloadMiBs": round(statistics.median(download(b, 64 << 20) for _ in range(ROUNDS))),
+        "readySeconds": round(max(seconds for _, seconds in running), 2),
+        "processorSecondsUntilReady": at_start,
+        "peakMB": max(peak_megabytes(process) for process, _ in running),
     }
-    off, required = result["off"], result["required"]
-    hold_connections(stack, folder, first_ports["required"] + 1, options.nodes)
+    hold_connections(stack, folder, ports + 1, options.nodes)
     return {
         **result,
-        "addedMilliseconds": round(required["medianMilliseconds"] - off["medianMilliseconds"], 3),
-        "readyRatio": round(required["readySeconds"] / off["readySeconds"], 2),
-        "peakMBWithAConnectionPerNode": peak_megabytes(running["required"][0][0]),
+        "peakMBWithAConnectionPerNode": peak_megabytes(running[0][0]),
         "nodes": options.nodes,
         "load": round(os.getloadavg()[0], 1),
     }

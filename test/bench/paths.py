@@ -17,6 +17,10 @@ import tempfile
 import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.path.insert(0, os.path.join(ROOT, "test", "payload", "forwarder"))
+
+import identities
+
 BLOCK = b"x" * (256 << 10)
 
 
@@ -171,12 +175,10 @@ def upload(address, size):
 
 
 def start_forwarders(folder, base, python):
-    secret = os.path.join(folder, "secret")
-    with open(os.open(secret, os.O_WRONLY | os.O_CREAT, 0o600), "w") as stream:
-        stream.write("a secret of the bench, for loopback\n")
+    listed = identities.issue(folder, "ab")
     nodes = {
         "nodes": {
-            name: {"number": 4000000 + index, "port": base + 50, "tailscale": "127.0.0.1:%d" % (base + 10 + index)}
+            name: {"number": 4000000 + index, "port": base + 50, "tailscale": "127.0.0.1:%d" % (base + 10 + index), **listed[name]}
             for index, name in enumerate(("a", "b"))
         }
     }
@@ -189,7 +191,7 @@ def start_forwarders(folder, base, python):
         with open(own, "w") as stream:
             json.dump({
                 "node": name, "daemonPort": base, "inboundHost": "127.0.0.1", "inboundPort": base + 10 + index,
-                "adminPort": base + 20 + index, "secretFile": secret, "tailnet": "tun",
+                "adminPort": base + 20 + index, "identity": identities.identity(folder, name), "tailnet": "tun",
             }, stream)
         argv = [python, "-IB", os.path.join(ROOT, "payload", "forwarder"), "--settings", own, "--nodes", nodes_file]
         argv += ["--state", os.path.join(folder, "state-" + name)]

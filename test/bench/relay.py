@@ -8,7 +8,6 @@ forwarders runs the code of that revision or folder on the same brokers, and the
 """
 import argparse
 import glob
-import hmac
 import itertools
 import json
 import multiprocessing
@@ -21,11 +20,10 @@ import tempfile
 import time
 from pathlib import Path
 
-from paths import ROOT, connect, download, latency, serve_origin, upload
+from paths import ROOT, connect, download, identities, latency, serve_origin, upload
 
 ASKER, RELAY = "asker", "relay"
 # Path in the table → the node to which it leads.
-SECRET = "a secret of the bench, for loopback"
 PATHS = {"direct": "neighbour", "own relay": "hidden", "nats": "hidden-nats", "redis": "hidden-redis", "rabbitmq": "hidden-rabbitmq"}
 SCHEMES = {"nats": "nats", "redis": "redis", "rabbitmq": "amqp"}
 FIRST_NUMBER = 4000100
@@ -66,17 +64,6 @@ def broker_command(kind, root, folder, port):
     return ["sh", os.path.join(ROOT, "components", "features", "relay", "rabbitmq.sh"), root], environment
 
 
-def certificate(folder):
-    """What the stack writes on hosts, with which forwarders encrypt the direct path."""
-    names = ["-subj", "/CN=p2p-relay", "-addext", "subjectAltName=DNS:p2p-relay"]
-    key, found = os.path.join(folder, "key.pem"), os.path.join(folder, "certificate.pem")
-    seed = hmac.digest(SECRET.encode(), b'["p2p relay certificate","direct"]', "sha256")
-    subprocess.run(["openssl", "pkey", "-inform", "der", "-out", key], input=bytes.fromhex("302e020100300506032b657004220420") + seed, check=True)
-    subprocess.run(["openssl", "req", "-x509", "-key", key, *names, "-out", found], check=True, stderr=subprocess.DEVNULL)
-    with open(found) as one, open(key) as other:
-        return one.read() + other.read()
-
-
 def start_broker(kind, root, folder, port):
     argv, environment = broker_command(kind, root, folder, port)
     process = subprocess.Popen(
@@ -91,19 +78,19 @@ def start_broker(kind, root, folder, port):
     return process
 
 
-def start_forwarder(name, paths, folder, base, command, variant=0):
+def start_forwarder(name, listed, paths, folder, base, command, variant=0):
     """All of them have the same daemon, at port `base`, and ports of their own behind it. Each variant is a fleet of its own."""
-    entries, index, daemon = {}, number_of(name), base
+    entries, index, daemon, certified = {}, number_of(name), base, name
     base, name = base + variant * VARIANT_PORTS, "%s%d" % (name, variant)
     for node in (ASKER, RELAY, *(PATHS[path] for path in paths)):
         kind = next((path for path in paths if PATHS[path] == node and path in SCHEMES), None)
         relay = "broker:" + kind if kind else "%s%d" % (RELAY, variant) if node == PATHS["own relay"] else None
         path = {"relay": [relay]} if relay else {"direct": "127.0.0.1:%d" % (base + 10 + number_of(node))}
         # They share this machine's addresses, so each finds the others at a port of its own.
-        entries["%s%d" % (node, variant)] = {"number": FIRST_NUMBER + number_of(node), "port": base + 30 + index, "watch": True, **path}
+        entries["%s%d" % (node, variant)] = {"number": FIRST_NUMBER + number_of(node), "port": base + 30 + index, "watch": True, **path, **listed[node]}
     own = {
         "node": name, "daemonPort": daemon, "inboundHost": "127.0.0.1", "inboundPort": base + 10 + index,
-        "adminPort": base + 20 + index, "secretFile": os.path.join(folder, "secret"), "brokersFile": os.path.join(folder, "brokers"),
+        "adminPort": base + 20 + index, "identity": identities.identity(folder, certified), "brokersFile": os.path.join(folder, "brokers"),
     }
     fleet = {"nodes": entries, "brokers": {"broker:" + path: path for path in paths if path in SCHEMES}}
     argv = [*command, "--settings", write(os.path.join(folder, name + ".json"), json.dumps(own))]
@@ -211,14 +198,13 @@ def main():
                 brokers[kind] = start_broker(kind, options.brokers, folder, port)
                 user = "" if kind == "redis" else "fleet"
                 urls["broker:" + kind] = {"url": "%s://%s:%s@127.0.0.1:%d" % (SCHEMES[kind], user, PASSWORD, port)}
-            write(os.path.join(folder, "secret"), SECRET + "\n")
-            write(os.path.join(folder, "secret.pem"), certificate(folder))
             write(os.path.join(folder, "brokers"), json.dumps(urls))
+            listed = identities.issue(folder, (ASKER, RELAY, *PATHS.values()))
             roots = [ROOT, checkout(options.against, folder)] if options.against else [ROOT]
             for variant, root in enumerate(roots):
                 command = forwarder_command(root, options.python, options.wheels)
                 for name in (ASKER, RELAY, *(PATHS[path] for path in paths)):
-                    running[name, variant] = start_forwarder(name, paths, folder, base, command, variant)
+                    running[name, variant] = start_forwarder(name, listed, paths, folder, base, command, variant)
             targets = {}
             for path, variant in itertools.product(paths, range(len(roots))):
                 address = (loopback(PATHS[path]), base + variant * VARIANT_PORTS + 30 + number_of(ASKER))

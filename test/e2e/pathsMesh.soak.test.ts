@@ -2,9 +2,8 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { certificatesOf } from "../../components/features/paths/certificates";
 import { loopbackAddress } from "../../hosts/plan/number";
-import { FORWARDER, SECRET } from "../components/features/paths/forwarders";
+import { FORWARDER, identityOf, listText } from "../components/features/paths/forwarders";
 import { checkout, cleanUp, temporaryFolder } from "../lab/daemon/standIn";
 import { ensurePython } from "../lab/daemon/venv";
 import { describeUnless } from "../skip";
@@ -164,8 +163,11 @@ describeUnless(!canMesh && "no network namespaces")("a mesh over two networks", 
     }
     const folder = temporaryFolder();
     const file = (name: string): string => path.join(folder, name);
-    fs.writeFileSync(file("secret"), `${SECRET}\n`, { mode: 0o600 });
-    fs.writeFileSync(file("secret.pem"), await certificatesOf(SECRET), { mode: 0o600 });
+    for (const name of NODES) {
+      const { text, roots } = await identityOf(name);
+      fs.writeFileSync(file(`${name}.pem`), text, { mode: 0o600 });
+      fs.writeFileSync(file("roots.pem"), roots);
+    }
     const nodes = Object.fromEntries(
       NODES.map((name, index) => [
         name,
@@ -178,9 +180,10 @@ describeUnless(!canMesh && "no network namespaces")("a mesh over two networks", 
         },
       ]),
     );
-    fs.writeFileSync(file("nodes"), JSON.stringify({ nodes }));
+    fs.writeFileSync(file("nodes"), listText({ nodes }));
     for (const name of NODES) {
-      const own = { node: name, inboundPort: 8779, adminPort: 8778, secretFile: file("secret") };
+      const identity = { file: file(`${name}.pem`), roots: file("roots.pem") };
+      const own = { node: name, inboundPort: 8779, adminPort: 8778, identity };
       fs.writeFileSync(file(name), JSON.stringify({ ...own, tailnet: "tun" }));
       const files = [
         "--settings",

@@ -6,7 +6,7 @@ from agent.system import files
 
 FOLDER = BASE + "/paths"
 # Problems that do not stop the forwarder, but that people should know about.
-TROUBLES = (("encryptionProblem", "the direct path is closed"), ("tailnetProblem", "tailscaled does not say where nodes are"), ("tokenProblem", "the cluster token is not added to requests"), ("eventsProblem", "events cannot be written"))
+TROUBLES = (("tailnetProblem", "tailscaled does not say where nodes are"), ("tokenProblem", "the cluster token is not added to requests"), ("eventsProblem", "events cannot be written"))
 
 
 def is_installed() -> bool:
@@ -49,7 +49,7 @@ def fact():
 
 
 def _identity(told: object) -> dict:
-    """The fact `identity`, with the most frequent refusals; empty where the mode is off."""
+    """The fact `identity`, with the most frequent refusals; empty for a forwarder of an earlier release without a certificate."""
     if not isinstance(told, dict) or told.get("mode") in (None, "off"):
         return {}
     refusals = sorted(told.get("refusals") or [], key=lambda refusal: -refusal["count"])

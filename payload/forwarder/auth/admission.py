@@ -2,8 +2,8 @@
 Decides which node a peer is, and which role it has: voter (full rights), worker or guest.
 
 `settings` (config/settings.py) has this host's list of nodes, in which each node's `listing` gives
-its role and certificate fingerprints. `settings.identity` is None while mutual TLS is off. A guest
-is not in the list, and has a certificate that a voter has issued (guests.py).
+its role and certificate fingerprints. A guest is not in the list, and has a certificate that a
+voter has issued (guests.py).
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import ssl
 from typing import Any, NamedTuple
 
 from forwarder.auth.guests import guest_of
-from forwarder.config.identity_settings import GUEST, VOTER, WORKER
+from forwarder.config.identity_settings import GUEST
 
 
 class Certificate(NamedTuple):
@@ -41,23 +41,3 @@ def admit(certificate: Certificate, settings: Any) -> Member | None:
         return Member(node.name, node.number, node.listing.role)
     guest = guest_of(certificate.fields, settings.guests, settings.nodes, settings.by_number)
     return None if guest is None else Member(guest.name, guest.number, GUEST)
-
-
-def allows_signatures(name: str, settings: Any) -> bool:
-    """Tells whether a node may sign with the fleet's shared secret instead of using mutual TLS."""
-    if settings.identity is None:
-        return True
-    node = settings.nodes.get(name)
-    return not settings.tls_only and not (node and node.listing.tls_only)
-
-
-def role_by_name(name: str, settings: Any) -> str:
-    """Returns the role of a named node. While mutual TLS is off, every node counts as a voter."""
-    if settings.identity is None:
-        return VOTER
-    node = settings.nodes.get(name)
-    if node is None:
-        # The node joined with the shared secret, or was added after this list was written. Treat it
-        # as a worker, unless the list has no certificates yet.
-        return WORKER if settings.by_fingerprint else VOTER
-    return str(node.listing.role or VOTER)

@@ -8,38 +8,30 @@ from typing import Any, NamedTuple
 from forwarder.config import values
 from forwarder.config.values import Mistake
 
-BOTH, REQUIRED = "both", "required"
 VOTER, WORKER, GUEST = "voter", "worker", "guest"
 FINGERPRINT = re.compile(r"[0-9a-f]{64}")
 MAX_SERIAL = (1 << 53) - 1
 
 
 class IdentitySettings(NamedTuple):
-    mode: str
     # `file` is the path of this node's key and certificate, `roots` that of the trusted CAs.
     file: str
     roots: str
 
 
 class Listing(NamedTuple):
-    """Holds what the list of nodes says about a node's identity. Older lists have no roles."""
+    """Holds what the list of nodes says about a node's identity."""
 
     fingerprints: tuple[str, ...] = ()
-    role: str | None = None
-    tls_only: bool = False
+    role: str = WORKER
 
 
-def read_identity(value: object) -> IdentitySettings | None:
-    """Parses the `identity` section of the settings. Returns None if mutual TLS is off."""
-    if value is None:
-        return None
+def read_identity(value: object) -> IdentitySettings:
+    """Parses the settings' section `identity`. Only forwarders of 0.13.0 read its `mode`."""
     if not isinstance(value, dict):
-        raise Mistake("identity: expected an object with mode, file and roots")
-    mode = values.choice(value.get("mode"), ("off", BOTH, REQUIRED), "identity.mode")
-    if mode == "off":
-        return None
+        raise Mistake("identity: expected an object with file and roots")
     file, roots = (values.path(value.get(key), f"identity.{key}") for key in ("file", "roots"))
-    return IdentitySettings(mode, file, roots)
+    return IdentitySettings(file, roots)
 
 
 def read_listing(entry: dict[str, Any], where: str) -> Listing:
@@ -50,11 +42,8 @@ def read_listing(entry: dict[str, Any], where: str) -> Listing:
     for one in fingerprints:
         if not isinstance(one, str) or not FINGERPRINT.fullmatch(one):
             raise Mistake(f"{where}: {one!r} is not a SHA-256 fingerprint in lower-case hex")
-    role = entry.get("role", WORKER if fingerprints else None)
-    if role is not None or fingerprints:
-        values.choice(role, (VOTER, WORKER, GUEST), f"{where}.role")
-    tls_only = values.flag(entry.get("tlsOnly", False), f"{where}.tlsOnly")
-    return Listing(tuple(fingerprints), role, tls_only)
+    role = values.choice(entry.get("role", WORKER), (VOTER, WORKER, GUEST), f"{where}.role")
+    return Listing(tuple(fingerprints), role)
 
 
 def read_serial(document: dict[str, Any]) -> int:

@@ -16,12 +16,11 @@ import time
 from typing import Any
 
 from forwarder import disk_thread
-from forwarder.auth.signed.identity import NODES, PING
 from forwarder.config import settings as files
 from forwarder.config.identity_settings import GUEST, VOTER
 from forwarder.events import write_whole
 from forwarder.http.dial import Failed
-from forwarder.routing.ping import ask
+from forwarder.routing.ping import NODES, PING, ask
 
 STORED_FILE = "fetched-nodes.json"
 # Voters are polled once per round. Rounds are urgent once a newer list is known to exist.
@@ -43,7 +42,7 @@ class ListUpdates:
         if self._stored is None:
             return deployed, nodes
         # Discard the list when the root CAs change: a compromised voter may have set a huge serial.
-        if deployed.identity is None or _roots_digest(deployed) not in ("", self._stored["roots"]):
+        if _roots_digest(deployed) not in ("", self._stored["roots"]):
             self._discard()
             return deployed, nodes
         try:
@@ -56,7 +55,7 @@ class ListUpdates:
 
     def hear(self, peer: Any, body: bytes) -> None:
         """Polls sooner if a voter's ping response announces a newer list."""
-        if peer.node.listing.role == VOTER and self._fleet.settings.identity is not None:
+        if peer.node.listing.role == VOTER:
             self._is_announced = self._is_announced or _serial_in(body) >= self._min_serial()
 
     async def look(self) -> None:
@@ -74,7 +73,7 @@ class ListUpdates:
         random.shuffle(voters)
         serials = await asyncio.gather(*(self._serial_of(peer) for peer in voters))
         for serial, peer in sorted(zip(serials, voters), key=lambda pair: -pair[0]):
-            if fleet.settings.identity is not None and serial >= self._min_serial():
+            if serial >= self._min_serial():
                 await self._fetch(peer)
 
     def _is_source(self, peer: Any) -> bool:
@@ -93,7 +92,7 @@ class ListUpdates:
         fleet = self._fleet
         try:
             body = await _ask_voter(peer, NODES)
-            if fleet.settings.identity is None or _serial_in(body) < self._min_serial():
+            if _serial_in(body) < self._min_serial():
                 return
             stored = {"roots": _roots_digest(fleet.settings), "list": body.decode()}
             fleet.use_list(_for_this_node(body, fleet.nodes_text, fleet.settings))
@@ -129,12 +128,12 @@ class ListUpdates:
 
 
 async def _ask_voter(peer: Any, target: bytes) -> bytes:
-    """Sends a request that only a voter with mutual TLS may answer. Raises Failed."""
+    """Sends a request that only a voter may answer. Raises Failed."""
     failure = Failed("no path leads to it")
     for path in peer.choice.order():
         if path.key in peer.routes:
             try:
-                return bytes((await ask(peer, path.key, target, role=VOTER))[1])
+                return bytes((await ask(peer, path.key, target, role=VOTER))[0])
             except Failed as error:
                 failure = error
     raise failure

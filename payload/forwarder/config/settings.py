@@ -3,7 +3,7 @@ import json, stat, os
 from forwarder.config import values
 from forwarder.routing.tailnet_devices import by_name, place
 from urllib.parse import urlsplit
-from forwarder.config.identity_settings import REQUIRED, Listing, by_fingerprint, read_identity, read_listing, read_serial
+from forwarder.config.identity_settings import Listing, by_fingerprint, read_identity, read_listing, read_serial
 from forwarder.config.values import NAME, WORD, Mistake
 from forwarder.leader.fence import terms_in
 from forwarder.leader.leader_record import assignment_in
@@ -106,8 +106,6 @@ def parse(own, fleet, devices=()):
     result.socks = values.host_port(own.get("socks", "127.0.0.1:1055"), "socks")
     result.tailscaled = values.path(own["tailscaled"], "tailscaled") if own.get("tailscaled") else None
     result.identity = read_identity(own.get("identity"))
-    is_required = result.identity is not None and result.identity.mode == REQUIRED
-    result.secret_file = None if is_required else values.path(own.get("secretFile"), "secretFile")
     result.access_file = values.path(own["accessFile"], "accessFile") if own.get("accessFile") else None
     result.brokers_file = values.path(own["brokersFile"], "brokersFile") if own.get("brokersFile") else None
     result.ca_file = values.path(own["caFile"], "caFile") if own.get("caFile") else None
@@ -120,7 +118,7 @@ def parse(own, fleet, devices=()):
     grown = defaults_for(len(nodes) if isinstance(nodes, dict) else 0)
     for name, (default, least, most) in NUMBERS.items():
         setattr(result, name, values.number(own.get(name, grown.get(name, default)), least, most, name))
-    known = {"node", "daemonPort", "inboundHost", "inboundPort", "adminPort", "tailnet", "socks", "secretFile", "identity"}
+    known = {"node", "daemonPort", "inboundHost", "inboundPort", "adminPort", "tailnet", "socks", "identity"}
     known |= {"accessFile", "caFile", "entryPort", "servesEntry", "version", "releaseFile", "tokenPrefix", "tailscaled", "brokersFile", "tracksJobs"} | set(NUMBERS)
     for key in own:
         if key not in known:
@@ -133,8 +131,6 @@ def parse(own, fleet, devices=()):
     result.learns = values.flag(fleet.get("learn", False), "learn")
     result.leader, result.fence = assignment_in(fleet), terms_in(fleet)
     result.serial, result.guests = read_serial(fleet), fleet.get("guests")
-    # The list tells a host that has missed the step to `required`.
-    result.tls_only = is_required or values.flag(fleet.get("tlsOnly", False), "tlsOnly")
     if not isinstance(nodes, dict):
         raise Mistake("the fleet's nodes: `nodes` is missing")
     named = by_name(devices)
@@ -169,19 +165,6 @@ def placed(nodes, devices):
     return {name: place(named.get(node.device[0], ()), *node.device) for name, node in nodes.items() if node.device}
 
 
-def complete(data, learned):
-    """A list of nodes with those that were learnt elsewhere; what this host was told itself stands."""
-    if not learned:
-        return data
-    fleet = _json(data, "the fleet's nodes")
-    nodes = fleet.get("nodes")
-    if not isinstance(nodes, dict):
-        return data
-    numbers = {str(node.get("number")) for node in nodes.values() if isinstance(node, dict)}
-    more = {name: node for name, node in learned.items() if name not in nodes and str(node.get("number")) not in numbers}
-    return json.dumps({**fleet, "nodes": {**nodes, **more}}, sort_keys=True).encode()
-
-
 def nodes_of(data):
     """The nodes of somebody's list. @raises Mistake"""
     nodes = _json(data, "the entry's list of nodes").get("nodes")
@@ -191,7 +174,7 @@ def nodes_of(data):
 
 
 def secrets(path):
-    """Lines of the secret file, the newest first. @raises Mistake, OSError"""
+    """Lines of a secret's file, the newest first. @raises Mistake, OSError"""
     info = os.stat(path)
     if stat.S_IMODE(info.st_mode) & 0o077:
         raise Mistake("%s can be read by others: mode %04o instead of 0600" % (path, stat.S_IMODE(info.st_mode)))

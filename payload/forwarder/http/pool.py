@@ -5,13 +5,13 @@ from forwarder.http.wire import Wire
 
 class Pool:
     """
-    `connect(make)` opens a wire. Idle ones are used again for `idle` seconds, the youngest first, while `is_usable`.
+    `connect(make)` opens a wire. Idle ones are used again for `idle` seconds, the youngest first.
     The youngest is kept for `youngest_seconds()` if that is longer.
     """
 
-    def __init__(self, connect, connections, idle=20, most_idle=8, is_usable=lambda wire: True, youngest_seconds=lambda: 0):
+    def __init__(self, connect, connections, idle=20, most_idle=8, youngest_seconds=lambda: 0):
         self.connect, self.connections, self.idle_seconds, self.most_idle = connect, connections, idle, most_idle
-        self.is_usable, self.youngest_seconds = is_usable, youngest_seconds
+        self.youngest_seconds = youngest_seconds
         self.idle = []
 
     async def take(self, fresh=False):
@@ -21,7 +21,7 @@ class Pool:
             wire.woken = None
             if wire.lost or wire.eof or wire.buffer:
                 wire.abort("closed while idle")
-            elif time.monotonic() > wire.deadline or not self.is_usable(wire):
+            elif time.monotonic() > wire.deadline:
                 wire.close()
             else:
                 wire.deadline = None

@@ -161,10 +161,7 @@ class Channel:
             wire.abort("closed by the other side")
 
     def send(self, message, kind=BINARY):
-        if self.wire.member is None:
-            data = frame(message, self.is_client, kind)
-        else:
-            data = head(len(message), self.is_client, kind) + message
+        data = head(len(message), self.is_client, kind) + message
         if self.is_congested():
             self._queue.append(data)
             self._queued += len(data)

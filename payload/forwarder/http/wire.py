@@ -45,8 +45,6 @@ class Wire(asyncio.BufferedProtocol):
         self.caller, self.is_unlisted = None, False
         # With mutual TLS: the other forwarder's certificate, and who that is according to the list.
         self.certificate = self.member = None
-        # Without it: the other node's name and, for a mailbox, the secret that opened it.
-        self.signer = self.signed_with = None
         self._waiter = self._framing = self._sink = self._tee = self._done = self._recode = None
         self._copies, self._encrypted, self._resets = True, False, False
 

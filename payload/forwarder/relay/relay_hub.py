@@ -1,6 +1,6 @@
 """The relay that a forwarder is for others: nodes keep a connection here, and frames pass between them."""
 import time
-from forwarder.auth.signed.identity import answer_line
+from forwarder.auth.answers import answer_line
 from forwarder.http.exchange import error
 from forwarder.http.http1 import write_head
 from forwarder.http.rate import Rate
@@ -39,17 +39,16 @@ class Hub:
 
     async def serve(self, wire, request, who):
         """Turns the connection into the sender's mailbox until it ends."""
-        fleet, key, name = self.fleet, request.value(b"sec-websocket-key"), who.sender.encode()
+        fleet, key, name = self.fleet, request.value(b"sec-websocket-key"), who.name.encode()
         if not fleet.settings.is_relay:
             return error(wire, 404, "this node is not a relay")
         if request.method != b"GET" or (request.value(b"upgrade") or b"").lower() != b"websocket" or not key:
             return error(wire, 426, "a mailbox is a WebSocket", [b"Upgrade: websocket"])
         lines = [b"Upgrade: websocket", b"Connection: Upgrade", b"Sec-WebSocket-Accept: " + accept_key(key)]
-        proof = answer_line(who.key, fleet.name, who.nonce, 101, None, fleet.clock.now())
+        proof = answer_line(fleet.name, 101)
         wire.send(write_head(b"HTTP/1.1 101 Switching Protocols", [*lines, proof]))
-        wire.signed_with = who.key
         channel = Channel(wire, False, lambda message: self._received(name, message))
-        # Once more, because an edge may keep a header of such an answer to itself.
+        # The client waits for this message before it uses the mailbox.
         channel.send(write_head(b"HTTP/1.1 101 Switching Protocols", [proof]))
         self.enter(name, channel)
         try:

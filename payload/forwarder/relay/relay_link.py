@@ -1,6 +1,6 @@
 """This host's connection to a relay: another node's forwarder, or its own."""
 import asyncio
-from forwarder.auth.signed.question import Question
+from forwarder.auth.answers import has_answer_line
 from forwarder.http.dial import Failed
 from forwarder.http.http1 import read_response
 from forwarder.http.websocket import Channel, accept_key, new_key
@@ -8,7 +8,7 @@ from forwarder.http.wire import Gone
 from forwarder.relay.carrier import Carrier
 from forwarder.relay.reconnecting import ReconnectingLink
 from forwarder.relay.relay_hub import MAILBOX, address
-from forwarder.routing.ping import ask
+from forwarder.routing.ping import own_get
 
 
 class NodeLink(ReconnectingLink):
@@ -31,19 +31,6 @@ class NodeLink(ReconnectingLink):
             peer = self.fleet.peers.get(self.relay)
             is_doubtful = peer and self.path and not peer.may_work(self.path) and peer.choice.spare()
             self._channel.check(silence * 0.4 if is_doubtful else silence)
-            if self._channel.wire.member is None:
-                self._migrate()
-
-    def _migrate(self) -> None:
-        """A mailbox that was opened with a signature is opened anew once the relay speaks mutual TLS."""
-        peer = self.fleet.peers.get(self.relay)
-        route = peer and peer.routes.get(self.path)
-        if route is None or self.fleet.trust.signs(route):
-            return
-        if peer.is_mutual:
-            self._channel.close("it is opened anew with mutual TLS")
-        else:
-            peer.wanted.set()
 
     def end(self, reason):
         self._channel = None
@@ -59,25 +46,21 @@ class NodeLink(ReconnectingLink):
             if route is None or route.way.relay:
                 continue
             try:
-                upgraded = await self._upgrade(peer, path.key, route)
+                upgraded = await self._upgrade(route)
             except Failed as failure:
                 failures.append("%s: %s" % (path.key, failure))
                 continue
-            return await self._serve(path.key, *upgraded)
+            return await self._serve(path.key, upgraded)
         raise Failed("; ".join(failures) or "no path leads to %s" % self.relay)
 
-    async def _upgrade(self, peer, key, route):
-        """A wire on which messages follow, and what the first one has to prove. @raises Failed"""
-        fleet, seconds = self.fleet, self.fleet.settings.timeoutSeconds
-        # That settles what the relay's clock says, and which secret it knows.
-        await ask(peer, key)
+    async def _upgrade(self, route):
+        """A wire on which messages follow. @raises Failed"""
+        seconds = self.fleet.settings.timeoutSeconds
         upstream, _ = await route.pool.take(True)
         token = new_key()
         lines = [b"Connection: Upgrade", b"Upgrade: websocket", b"Sec-WebSocket-Version: 13", b"Sec-WebSocket-Key: " + token]
         try:
-            question = Question(route, upstream, MAILBOX, lines)
-            upstream.signed_with = question.proof.secret
-            upstream.send(question.head)
+            upstream.send(own_get(route, MAILBOX, lines))
             head = await asyncio.wait_for(upstream.head(), seconds)
             response = read_response(head) if head else None
             if response is None or response.status != 101:
@@ -93,14 +76,14 @@ class NodeLink(ReconnectingLink):
         except BaseException:
             upstream.abort("no mailbox")
             raise
-        return upstream, question
+        return upstream
 
-    async def _serve(self, key, wire, question):
+    async def _serve(self, key, wire):
         def take(message):
             if self.problem is None:
                 self.carrier.received(message)
-            elif not question.is_proven(read_response(message)):
-                raise ValueError("it did not prove that it is %s" % self.relay)
+            elif not has_answer_line(read_response(message)):
+                raise ValueError("%s did not confirm the mailbox" % self.relay)
             else:
                 self.connected(key)
 

@@ -1,6 +1,6 @@
 """What a relay answers to people and checks: who is registered, and a request passed on to one of them."""
 import json, time
-from forwarder.auth.signed.identity import answer_line
+from forwarder.auth.answers import answer_line
 from forwarder.config.values import NAME
 from forwarder.http.exchange import reply
 from forwarder.http.rate import Rate
@@ -12,7 +12,7 @@ LARGEST, LARGEST_ENTRY = 1 << 20, 4096
 REQUESTS, BURST = 10, 40
 # Seconds for which a node that has no mailbox here stays registered.
 LASTS = 300.0
-# Senders that are remembered: whoever has the fleet's secret can sign in any name.
+# Senders that are remembered: guests come and go under new names.
 MOST_SENDERS = 4096
 UNKNOWN = "unknown peer"
 
@@ -39,13 +39,13 @@ class RelayPages:
     async def answer(self, exchange, who, pass_to):
         """True when the connection may bring another request. @param pass_to sends the request on to a peer"""
         try:
-            if not self._rate(who.sender).take():
-                raise Unanswered(429, "too many requests of %s" % who.sender)
+            if not self._rate(who.name).take():
+                raise Unanswered(429, "too many requests of %s" % who.name)
             if exchange.request.target == REGISTER:
                 return await self._register(exchange, who)
             return await pass_to(self._forwarded(exchange))
         except Unanswered as refusal:
-            exchange.refuse(refusal.status, str(refusal), [self._proof(who, refusal.status)])
+            exchange.refuse(refusal.status, str(refusal), [answer_line(self.fleet.name, refusal.status)])
             return False
 
     def _rate(self, sender):
@@ -71,15 +71,15 @@ class RelayPages:
                 raise Unanswered(413, "node_id and endpoint fit into %d bytes" % LARGEST_ENTRY)
             if length:
                 await exchange.client.pump(exchange.body, None, tee=body.extend)
-            endpoint = self._endpoint(bytes(body), who.sender)
-            if who.sender not in self.registered and len(self.peers()) >= MOST_SENDERS:
+            endpoint = self._endpoint(bytes(body), who.name)
+            if who.name not in self.registered and len(self.peers()) >= MOST_SENDERS:
                 raise Unanswered(503, "no room for another node")
-            self.registered[who.sender] = endpoint, time.monotonic()
+            self.registered[who.name] = endpoint, time.monotonic()
         elif exchange.request.method != b"GET" or length:
             raise Unanswered(405, "GET, or POST with node_id and endpoint")
-        others = {name: endpoint for name, endpoint in sorted(self.peers().items()) if name != who.sender}
+        others = {name: endpoint for name, endpoint in sorted(self.peers().items()) if name != who.name}
         text = json.dumps({"peers": others}).encode()
-        return reply(exchange.client, exchange.request, b"application/json", text, [self._proof(who, 200)])
+        return reply(exchange.client, exchange.request, b"application/json", text, [answer_line(self.fleet.name, 200)])
 
     def _endpoint(self, body, sender):
         try:
@@ -103,7 +103,3 @@ class RelayPages:
             raise Unanswered(413, "a relay passes on bodies of a known length up to %d bytes" % LARGEST)
         exchange.request.target = b"/" + path
         return self.fleet.peers[name]
-
-    def _proof(self, who, status):
-        fleet = self.fleet
-        return answer_line(who.key, fleet.name, who.nonce, status, None, fleet.clock.now())

@@ -1,13 +1,12 @@
 """The other paths' side: lets in who can prove to be of the fleet, and goes to the daemon in that node's name."""
-import json, os, time
+import json, time
 from forwarder import installed_folder
 from forwarder.auth import roles
-from forwarder.auth.admission import allows_signatures, role_by_name
+from forwarder.auth.admission import Member
+from forwarder.auth.answers import answer_line
 from forwarder.auth.daemon_token import HEADERS
-from forwarder.auth.mutual_tls import MTLS, Acceptor, is_carried
+from forwarder.auth.mutual_tls import MTLS, Acceptor
 from forwarder.auth.open_port import OpenPort, caller_of
-from forwarder.auth.signed import encryption
-from forwarder.auth.signed.identity import NODES, PING, Identity, Refused, answer_line, certified
 from forwarder.auth.token_check import settle
 from forwarder.config.settings import loopback
 from forwarder.http.dial import Failed, from_address
@@ -16,13 +15,12 @@ from forwarder.http.http1 import Malformed, Request, write_head
 from forwarder.http.pool import Pool
 from forwarder.http.request_server import RequestServer
 from forwarder.http.wire import Gone, Wire
-from forwarder.join import start_bundle
 from forwarder.join.join_server import JoinServer, is_join
 from forwarder.relay.relay_hub import MAILBOX
+from forwarder.routing.ping import NODES, PING
 from forwarder.transfers.transfer_server import TRANSFERS, TransferServer
 from forwarder.transfers import standby_report
 
-STATUS = {"receiver": 421}
 # An edge's own headers would make the daemon record the edge, or reveal the client's address to it.
 DROPPED = {
     b"host", b"x-forwarded-for", b"x-forwarded-proto", b"x-forwarded-host", b"x-real-ip", b"forwarded", b"true-client-ip", b"cdn-loop",
@@ -84,7 +82,7 @@ class Inbound(RequestServer):
 
     async def _answer_unlisted(self, wire: Wire, request: Request) -> bool:
         """Offers only the upgrade to mutual TLS, and joining. Any other request ends the connection without a word."""
-        if self.fleet.settings.tls_only and self.fleet.trust.credentials is not None:
+        if self.fleet.trust.credentials is not None:
             if request.target == MTLS:
                 return await self.acceptor.accept(wire, request)
             if is_join(request.target) and self.joins.offers(request.target):
@@ -100,97 +98,62 @@ class Inbound(RequestServer):
             return await self._answer_unlisted(wire, request)
         fleet, settings = self.fleet, self.fleet.settings
         exchange = Exchange(wire, request, settings.stallSeconds, settings.answerSeconds)
-        now = fleet.clock.now()
         if request.target == MTLS and fleet.trust.credentials is not None:
             return await self.acceptor.accept(wire, request)
-        if request.target == MTLS and fleet.trust.has_lost_identity() and is_carried(wire, request):
-            # Without a proof, so that the sender does not fall back to signed requests.
-            exchange.refuse(503, "this node cannot encrypt", [b"X-P2P-Fault: encryption"])
-            return False
         if is_join(request.target):
             return await self.joins.answer(wire, request)
-        try:
-            if request.target == start_bundle.START:
-                return self._start(wire, request, exchange, now)
-            who = self._identify(wire, exchange, now)
-            source = self._source(who)
-        except Refused as refused:
-            self._count(refused.fault, str(refused))
-            status = STATUS.get(refused.fault, 401)
-            lines = [b"X-P2P-Fault: " + refused.fault.encode()]
-            if refused.proof:
-                theirs = fleet.gate.time(now) if refused.fault == "clock" else now
-                lines.append(answer_line(refused.proof, fleet.name, refused.nonce, status, refused.fault, theirs))
-            exchange.refuse(status, "refused: %s" % refused.fault, lines)
+        who = wire.member
+        if who is None:
+            self._count("identity", "mutual TLS is required")
+            exchange.refuse(401, "refused: identity", [b"X-P2P-Fault: identity"])
             return False
-        wire.known = True
-        fleet.trust.note(who.sender, wire, True)
-        if who.sender in settings.peers:
-            fleet.callers.note(settings.peers[who.sender].device, wire.caller)
-        if request.target == encryption.ENCRYPT and wire.member is None:
-            return await encryption.accept(fleet, wire, who)
-        role = role_by_name(who.sender, settings) if wire.member is None else wire.member.role
-        return await self.serve(exchange, who, role, source)
+        if who.name in settings.peers:
+            fleet.callers.note(settings.peers[who.name].device, wire.caller)
+        return await self.serve(exchange, who)
 
-    async def serve(self, exchange: Exchange, who: Identity, role: str, source: str) -> bool:
-        """As `answer`, for a sender that is known. @param source the address from which the daemon is dialled"""
+    async def serve(self, exchange: Exchange, who: Member) -> bool:
+        """As `answer`, for a sender that is known. The daemon is dialled from the address that stands for the sender."""
         fleet, settings, wire, request = self.fleet, self.fleet.settings, exchange.client, exchange.request
-        now = fleet.clock.now()
-        if not roles.allows(role, request.method, request.target):
-            return self._refuse_role(exchange, who, role)
+        if not roles.allows(who.role, request.method, request.target):
+            return self._refuse_role(exchange, who)
         if request.target in (PING, NODES, METRICS):
-            return self._answer(wire, request, exchange, who, now)
+            return self._answer(wire, request, exchange, who)
         if request.target == MAILBOX:
             await fleet.hub.serve(wire, request, who)
             return False
-        count = self.under_way.get(who.sender, 0)
+        count = self.under_way.get(who.name, 0)
         if count >= settings.requestsPerPeer:
-            exchange.refuse(503, "too many requests of %s" % who.sender, [answer_line(who.key, fleet.name, who.nonce, 503, "busy", now)])
+            exchange.refuse(503, "too many requests of %s" % who.name, [answer_line(fleet.name, 503, "busy")])
             return False
-        self.under_way[who.sender] = count + 1
+        self.under_way[who.name] = count + 1
         try:
             if request.target.startswith(TRANSFERS):
                 return await self.transfers.answer(exchange, who)
             if fleet.relay_pages.has(request.target):
-                return await fleet.relay_pages.answer(exchange, who, lambda peer: self._pass(exchange, who, self._pool("127.0.0.1", peer)))
+                return await fleet.relay_pages.answer(exchange, who, lambda peer: self._pass(exchange, self._pool("127.0.0.1", peer)))
             if fleet.drain.refuses_start(request):
                 # Not 200 with `success: false`: some of the daemon's callers read only the status, and would think that the job runs.
-                exchange.refuse(503, "%s is drained" % settings.node, [answer_line(who.key, fleet.name, who.nonce, 503, None, now)])
+                exchange.refuse(503, "%s is drained" % settings.node, [answer_line(fleet.name, 503)])
                 return False
             fleet.activity.receiving(exchange)
-            keeps = await self._pass(exchange, who, self._pool(source))
+            keeps = await self._pass(exchange, self._pool(loopback(who.number)))
             # A leader in good order refuses the claims of a node that is not in the inventory.
-            if who.sender in settings.peers:
-                fleet.activity.answered(exchange, who.sender)
+            if who.name in settings.peers:
+                fleet.activity.answered(exchange, who.name)
             return keeps
         finally:
             exchange.part("given up")
-            self.under_way[who.sender] -= 1
-            if not self.under_way[who.sender]:
-                del self.under_way[who.sender]
+            self.under_way[who.name] -= 1
+            if not self.under_way[who.name]:
+                del self.under_way[who.name]
 
-    def _identify(self, wire: Wire, exchange: Exchange, now: int) -> Identity:
-        """By the connection's certificate, else by the request's signature. @raises Refused"""
-        fleet, settings = self.fleet, self.fleet.settings
-        if wire.member is not None:
-            return certified(wire.member.name, wire.member.number)
-        if settings.identity and settings.tls_only or fleet.trust.failure and fleet.trust.obstacle():
-            raise Refused("identity", "mutual TLS is required")
-        if fleet.gate is None:
-            raise Refused("signature", "this node has no fleet secret")
-        who = fleet.gate.check(exchange.request, exchange.body, now, settings.serves_entry)
-        if not allows_signatures(who.sender, settings):
-            raise Refused("identity", "%s must use mutual TLS" % who.sender, who.key, who.nonce)
-        wire.signer = who.sender
-        return who
-
-    def _refuse_role(self, exchange: Exchange, who: Identity, role: str) -> bool:
-        fleet, request = self.fleet, exchange.request
-        fleet.trust.refusals.add(who.sender, role, request.method, request.target)
+    def _refuse_role(self, exchange: Exchange, who: Member) -> bool:
+        fleet, request, role = self.fleet, exchange.request, who.role
+        fleet.trust.refusals.add(who.name, role, request.method, request.target)
         route = (b"%s %s" % (request.method[:roles.MAX_METHOD], request.target.partition(b"?")[0][:roles.MAX_PATH])).decode()
-        message = "%s is a %s, and may not ask for %s" % (who.sender, role, route)
+        message = "%s is a %s, and may not ask for %s" % (who.name, role, route)
         self._count("role", message)
-        exchange.refuse(403, message, [answer_line(who.key, fleet.name, who.nonce, 403, "role", fleet.clock.now())])
+        exchange.refuse(403, message, [answer_line(fleet.name, 403, "role")])
         return False
 
     def guest_addresses(self) -> "list[str]":
@@ -198,47 +161,21 @@ class Inbound(RequestServer):
         nodes = self.fleet.settings.nodes.values() if self.fleet.settings else ()
         return sorted({source for source, peer in self.pools if peer is None} - {node.loopback for node in nodes})
 
-    def _source(self, who):
-        """The address that stands for the sender. @raises Refused"""
-        nodes = self.fleet.settings.nodes
-        node = nodes.get(who.sender)
-        if node is not None:
-            return node.loopback
-        # Newer than this host's list: its number tells, unless somebody here has that one.
-        if not who.number or who.number > (1 << 22) - 2 or who.number in self.fleet.settings.by_number:
-            raise Refused("sender", "%s is not known here, and its number is taken" % who.sender, who.key, who.nonce)
-        return loopback(who.number)
-
-    def _answer(self, wire, request, exchange, who, now):
+    def _answer(self, wire, request, exchange, who):
         if request.method != b"GET" or exchange.body.length != 0:
             raise Malformed("only GET", 405)
         fleet, kind = self.fleet, b"application/json"
         if request.target == METRICS:
             body, kind = fleet.admin.metrics(), METRICS_TYPE
         elif request.target == PING:
-            serial = {"serial": fleet.settings.serial} if fleet.settings.identity else {}
-            asker = fleet.settings.nodes.get(who.sender)
+            asker = fleet.settings.nodes.get(who.name)
             standby = standby_report.for_ping(fleet.state, fleet.settings.node) if fleet.state and asker and asker.watched else {}
-            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **serial, **standby, **fleet.leadership.for_ping(asker.name if asker and asker.watched else None), **fleet.absence.for_ping(), **installed_folder.for_ping(fleet.own), **fleet.pending.for_ping()}).encode()
+            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, "serial": fleet.settings.serial, **standby, **fleet.leadership.for_ping(asker.name if asker and asker.watched else None), **fleet.absence.for_ping(), **installed_folder.for_ping(fleet.own), **fleet.pending.for_ping()}).encode()
         else:
             body = fleet.nodes_text
-        theirs = now if who.key is None else fleet.gate.time(now)
-        return reply(wire, request, kind, body, [answer_line(who.key, fleet.name, who.nonce, 200, None, theirs)])
+        return reply(wire, request, kind, body, [answer_line(fleet.name, 200)])
 
-    def _start(self, wire, request, exchange, now):
-        """For a machine that is no node yet. @raises Refused"""
-        if request.method != b"GET" or exchange.body.length != 0:
-            raise Malformed("only GET", 405)
-        # Also in mode `both`: a voter that has missed the step to `required` still has the fleet's secret to give away.
-        if self.fleet.settings.identity and self.fleet.settings.tls_only:
-            self._count("start", "a start script from before p2p:identity asked; replace it: fleet outputs --format onstart")
-            wire.send(write_head(start_bundle.GONE, [b"Content-Length: 0", b"Connection: close"]))
-            return False
-        body = start_bundle.answer(request, self.fleet.secrets.keys, self.fleet.settings, os.path.dirname(self.fleet.nodes), now)
-        wire.known = True
-        return reply(wire, request, b"application/octet-stream", body, [b"Cache-Control: no-store"])
-
-    async def _pass(self, exchange, who, pool):
+    async def _pass(self, exchange, pool):
         fleet, fresh, attempt = self.fleet, False, 0
         daemon_token = fleet.daemon_token
         token, tried = daemon_token.taken, []
@@ -252,7 +189,7 @@ class Inbound(RequestServer):
                 else:
                     upstream, used = await pool.take(fresh)
             except (Failed, Gone, ValueError, OverflowError) as failure:
-                return self._fail(exchange, who, 502, "the daemon: %s" % failure)
+                return self._fail(exchange, 502, "the daemon: %s" % failure)
             try:
                 exchange.start(upstream, self._head_for_daemon(exchange.request, token))
                 response = await exchange.answer()
@@ -263,10 +200,10 @@ class Inbound(RequestServer):
                     continue
                 if isinstance(exchange.broken, Malformed):
                     raise exchange.broken
-                return self._fail(exchange, who, 502, "the daemon gave no answer: %s" % gone)
+                return self._fail(exchange, 502, "the daemon gave no answer: %s" % gone)
             except (ValueError, OverflowError) as mistake:
                 exchange.part("out of step")
-                return self._fail(exchange, who, 502, "the daemon did not answer with HTTP: %s" % mistake)
+                return self._fail(exchange, 502, "the daemon did not answer with HTTP: %s" % mistake)
             if response.status == 401 and exchange.can_repeat():
                 # It has done nothing. While a release is switched, its daemon may be the one before, or the next.
                 tried.append(token)
@@ -279,9 +216,8 @@ class Inbound(RequestServer):
                 daemon_token.taken = token
             if not response.has_room():
                 exchange.part("too large")
-                return self._fail(exchange, who, 502, "the daemon: the head of its answer is too large to be sent on")
-            now = fleet.clock.now()
-            proof = answer_line(who.key, fleet.name, who.nonce, response.status, None, now)
+                return self._fail(exchange, 502, "the daemon: the head of its answer is too large to be sent on")
+            proof = answer_line(fleet.name, response.status)
             try:
                 return await exchange.complete(response, pool, [proof])
             except (Gone, ValueError) as broken:
@@ -299,9 +235,8 @@ class Inbound(RequestServer):
     def _host(self):
         return b"Host: 127.0.0.1:%d" % self.fleet.settings.daemon_port
 
-    def _fail(self, exchange, who, status, message):
-        now = self.fleet.clock.now()
-        exchange.refuse(status, message, [answer_line(who.key, self.fleet.name, who.nonce, status, "daemon", now)])
+    def _fail(self, exchange, status, message):
+        exchange.refuse(status, message, [answer_line(self.fleet.name, status, "daemon")])
         return False
 
     def _pool(self, source, peer=None):

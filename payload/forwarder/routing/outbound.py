@@ -1,8 +1,7 @@
 """This host's side: takes the daemon's connection for a node and carries it over the best path."""
 import asyncio, time
-from forwarder.auth.admission import role_by_name
+from forwarder.auth.answers import foreign_answer, has_answer_line
 from forwarder.auth.daemon_token import HEADERS
-from forwarder.auth.signed.question import Proof, foreign_answer
 from forwarder.http.dial import Failed
 from forwarder.http.exchange import Exchange, error
 from forwarder.http.http1 import Malformed, Response, write_head
@@ -12,11 +11,8 @@ from forwarder.jobs import worker_answers
 from forwarder.jobs.claims import FAIL
 from forwarder.jobs.drain import JSON, answer_no_work, pass_without_jobs, read_heartbeat_answer, send_whole
 from forwarder.routing.file_paths import paths_for
-from forwarder.routing.peer import MOST_VOTERS, SUSPICIOUS
+from forwarder.routing.peer import SUSPICIOUS
 
-# Faults with which the other daemon has not been touched, and that a second signature may correct.
-CLOCK = ("clock", "replay")
-REFUSED = ("receiver", "identity", "sender", "body")
 # What a daemon may ask at the entry. Whom it met there by anything else it would record under the entry's address.
 JOINING = (b"GET", b"HEAD")
 ENTRY_ONLY = "this is the entry, no node's address, and only GET and HEAD are answered: GET /relay/peers tells the nodes'"
@@ -73,7 +69,7 @@ class Outbound(RequestServer):
             return False
         obstacle = self.fleet.trust.obstacle()
         if obstacle is not None:
-            exchange.refuse(503, obstacle if self.fleet.trust.failure else "there is no fleet secret")
+            exchange.refuse(503, obstacle)
             return False
         peer.under_way += 1
         peer.exchanges.add(exchange)
@@ -120,7 +116,7 @@ class Outbound(RequestServer):
 
     async def _try(self, exchange, key):
         """As `answer`. @raises Lost"""
-        peer, attempts, clocks, fresh = self.peer, 0, 0, False
+        peer, attempts, fresh = self.peer, 0, False
         route = peer.routes.get(key)
         if route is None:
             raise Lost("not used any more", True)
@@ -136,11 +132,7 @@ class Outbound(RequestServer):
                 raise Lost(str(failure), True)
             exchange.path = key
             try:
-                response, proof = await self._ask(exchange, route, upstream, is_filtered)
-            except Failed as failure:
-                # The settings have changed since the connection was opened.
-                upstream.abort(str(failure))
-                raise Lost(str(failure), True)
+                response = await self._ask(exchange, route, upstream, is_filtered)
             except Gone as gone:
                 exchange.part("gone")
                 repeat = (exchange.is_safe() or upstream.untouched) and exchange.can_repeat()
@@ -152,34 +144,12 @@ class Outbound(RequestServer):
             except (ValueError, OverflowError) as mistake:
                 exchange.part("out of step")
                 raise self._missed(exchange, key, "no HTTP: %s" % mistake, exchange.is_safe() and exchange.can_repeat())
-            answer = proof.read(response)
-            if answer is None:
+            if not has_answer_line(response):
                 exchange.part("not the peer's answer")
                 reason = foreign_answer(response, peer.node.name)
-                if response.status == 401 and response.value(b"x-p2p-fault") == b"signature":
-                    if attempts < len(self.fleet.secrets.keys) and exchange.can_repeat():
-                        peer.key_index += 1
-                        continue
-                    reason = "it knows another fleet secret"
                 untouched = exchange.is_safe() or response.status in EDGE_ONLY
                 raise self._missed(exchange, key, reason, untouched and exchange.can_repeat())
-            fault = answer[1]
-            if fault in CLOCK and clocks < 3 and exchange.can_repeat():
-                clocks += 1
-                exchange.part(fault)
-                peer.follow_clock(answer[2])
-                continue
-            if fault == "receiver" and route.is_shared() and attempts < MOST_VOTERS and exchange.can_repeat():
-                exchange.part(fault)
-                if peer.is_entry:
-                    peer.receiver = answer[0]
-                continue
-            if fault in CLOCK or fault in REFUSED:
-                exchange.part(fault)
-                reason = "%s refused it: %s" % (answer[0].decode("ascii", "replace"), fault)
-                raise self._missed(exchange, key, reason, exchange.can_repeat())
             peer.good(key)
-            self.fleet.trust.note(answer[0].decode("ascii", "replace"), upstream, False)
             if not is_voter:
                 worker_answers.drop_redirect(response)
             try:
@@ -196,25 +166,24 @@ class Outbound(RequestServer):
     async def _pass_without_commands(self, exchange: Exchange, response: Response) -> None:
         body, had_commands = worker_answers.without_commands(await read_heartbeat_answer(exchange, response))
         if had_commands:
-            name = self.peer.node.name
-            self.fleet.trust.refusals.add(name, role_by_name(name, self.fleet.settings), b"COMMANDS", exchange.request.target)
+            node = self.peer.node
+            self.fleet.trust.refusals.add(node.name, node.listing.role, b"COMMANDS", exchange.request.target)
         send_whole(exchange, response.first, [JSON], body)
 
     async def _ask(self, exchange, route, upstream, is_filtered):
         peer, request = self.peer, exchange.request
-        proof = Proof(route, upstream, peer.receiver, request.method, request.target, exchange.body)
         # Also for a client of HTTP/1.0: without chunks, an answer that is cut on the way could look whole.
         first = b"%s %s HTTP/1.1" % (request.method, request.target)
-        # The other forwarder knows what its daemon asks for, and the way there may be plain.
+        # The other forwarder knows what its daemon asks for.
         dropped = DROPPED if self.fleet.daemon_token.named is None else DROPPED | HEADERS
         if is_filtered or exchange.answer_start is not None:
             # An edge would compress the answer.
             dropped = dropped | {b"accept-encoding"}
-        head = write_head(first, [*proof.lines, *request.lines(dropped)])
+        head = write_head(first, [route.host_line, *request.lines(dropped)])
         alarm = asyncio.get_event_loop().call_later(SUSPICIOUS, peer.wanted.set)
         try:
             exchange.start(upstream, head)
-            return await exchange.answer(), proof
+            return await exchange.answer()
         finally:
             alarm.cancel()
 

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from forwarder.auth.admission import role_by_name
-from forwarder.auth.signed.identity import certified
+from forwarder.auth.admission import Member
 from forwarder.http.exchange import Exchange
 from forwarder.http.http1 import Request
 from forwarder.http.request_server import RequestServer
@@ -24,5 +23,5 @@ class OwnAddress(RequestServer):
         fleet, settings = self.fleet, self.fleet.settings
         node = settings.nodes[settings.node]
         exchange = Exchange(wire, request, settings.stallSeconds, settings.answerSeconds)
-        sender, role = certified(node.name, node.number), role_by_name(node.name, settings)
-        return bool(await fleet.door.serve(exchange, sender, role, node.loopback))
+        sender = Member(node.name, node.number, node.listing.role)
+        return bool(await fleet.door.serve(exchange, sender))

@@ -2,15 +2,10 @@
 import asyncio, time
 from typing import Any
 from forwarder.auth import mutual_tls
-from forwarder.auth.admission import role_by_name
-from forwarder.auth.signed.encryption import connect
-from forwarder.auth.signed.identity import ANYBODY
 from forwarder.config.identity_settings import VOTER
 from forwarder.http.pool import Pool
 from forwarder.routing.choice import Choice
 
-# At the entry another voter may answer each time; beyond that the daemon tries again.
-MOST_VOTERS = 16
 # Seconds without an answer after which somebody should look at the path.
 SUSPICIOUS = 2.0
 # Seconds for which an idle WebSocket is kept: opening one takes two TLS handshakes.
@@ -25,13 +20,9 @@ class Route:
 
     def __init__(self, way, peer):
         self.way, self.peer, self.fleet = way, peer, peer.fleet
-        # The direct path's: until when it is used without encryption, because the peer cannot encrypt.
-        self.plain_until = 0.0
-        # Until when requests are signed, because the peer is not ready for mutual TLS.
-        self.signed_until = 0.0
         # A stream over a relay needs no socket, and a relay limits how many may be opened in a second.
         most_idle = {"most_idle": self.fleet.settings.requestsPerPeer} if way.relay else {}
-        self.pool = Pool(self._connect, self.fleet.outbound, is_usable=self._is_usable, youngest_seconds=self._kept_seconds, **most_idle)
+        self.pool = Pool(self._connect, self.fleet.outbound, youngest_seconds=self._kept_seconds, **most_idle)
         host = "[%s]" % way.host if ":" in way.host else way.host
         default = 443 if way.tls else 80
         self.host_line = b"Host: " + (host if way.port == default else "%s:%d" % (host, way.port)).encode()
@@ -42,28 +33,15 @@ class Route:
         return min(ROUND_SECONDS_PER_NODE * len(settings.nodes), 0.8 * settings.idleSeconds)
 
     def _connect(self, make):
-        seconds = self.fleet.settings.timeoutSeconds
-        if self.fleet.settings.identity is None:
-            return self.open_signed(make, seconds)
         if self.way.tls:
             self.pool.idle_seconds = min(IDLE_WEBSOCKET, 0.8 * self.fleet.settings.idleSeconds)
-        attempts = 1 + len(self.fleet.secrets.keys) + (MOST_VOTERS if self.is_shared() else 0)
-        return mutual_tls.connect(self, make, seconds, attempts)
+        return mutual_tls.connect(self, make, self.fleet.settings.timeoutSeconds)
 
     def dial(self, make: Any, seconds: float) -> Any:
         """The path's bare byte stream. @raises Failed"""
         if self.way.relay:
             return self.fleet.relays.open(self.way.relay, self.peer.node.name, make, seconds)
         return self.fleet.dialler.open(self.way, make, seconds)
-
-    async def open_signed(self, make: Any, seconds: float) -> Any:
-        """A wire for requests that are signed with the fleet's secret. @raises Failed"""
-        wire = await (connect(self, make, seconds) if self.way.kind == "direct" else self.dial(make, seconds))
-        wire.signer = self.peer.node.name
-        return wire
-
-    def _is_usable(self, wire: Any) -> bool:
-        return wire.member is not None or self.fleet.trust.signs(self)
 
     def is_shared(self):
         """It leads to the entry, where any voter may answer."""
@@ -76,21 +54,15 @@ class Route:
 
 
 class Peer:
-    """`receiver` is who a request is signed for; at the entry that changes with who answers there."""
+    """The entry counts as a peer too, with the number 0."""
 
-    def __init__(self, node, fleet, receiver=None):
+    def __init__(self, node, fleet):
         self.node, self.fleet = node, fleet
-        self.receiver = receiver or node.name.encode()
-        self.is_entry = receiver == ANYBODY
+        self.is_entry = node.number == 0
         self.routes = {}
         self.choice = Choice([])
         self.under_way = 0
         self.exchanges = set()
-        # Its clock minus ours in milliseconds, and which of our secrets it knows.
-        self.skew = 0
-        self.key_index = 0
-        # The last attempt at mutual TLS with it has succeeded.
-        self.is_mutual = False
         # What its forwarder says about its daemon: `up`, or why not; None: nobody has asked.
         self.daemon = None
         # Digest of the folder that a self-managed node was installed from.
@@ -110,8 +82,6 @@ class Peer:
             old = self.routes.get(way.kind)
             if old and old.way.same(way):
                 routes[way.kind] = old
-                # The run that changed these settings has probably reached the peer too.
-                old.signed_until = 0.0
             else:
                 routes[way.kind] = Route(way, self)
                 self.choice.forget(way.kind)
@@ -141,29 +111,7 @@ class Peer:
             self.daemon = state
 
     def is_voter(self) -> bool:
-        """Without identities every node has a voter's rights."""
-        return self.is_entry or role_by_name(self.node.name, self.fleet.settings) == VOTER
-
-    def key(self):
-        """The secret to sign with; None where there is none."""
-        keys = self.fleet.secrets.keys
-        return keys[self.key_index % len(keys)] if keys else None
-
-    def now(self):
-        """Milliseconds on the peer's clock, as far as it is known."""
-        return self.fleet.clock.now() + self.skew
-
-    def learn_clock(self, theirs):
-        skew = theirs - self.fleet.clock.now()
-        if abs(skew - self.skew) > 5000 and abs(skew) > 5000:
-            self.fleet.events.add("clock", peer=self.node.name, reason="its clock differs by %.1f s" % (skew / 1000))
-        # A slow answer makes a clock look late, never early; and one that has just started wants to be signed for later.
-        self.skew = skew if skew > 0 or skew < -1000 else 0
-
-    def follow_clock(self, theirs):
-        """It has refused us for our time: small differences count too."""
-        self.learn_clock(theirs)
-        self.skew = theirs - self.fleet.clock.now()
+        return self.is_entry or self.node.listing.role == VOTER
 
     def close(self, reason):
         for route in self.routes.values():

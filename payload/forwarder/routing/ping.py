@@ -1,43 +1,44 @@
 """Requests of the forwarder's own: is the path open, is it the right node, does its daemon live."""
 import asyncio, json, random, time
 from forwarder import installed_folder
-from forwarder.auth.signed.identity import PING
-from forwarder.auth.signed.question import Again, Question
+from forwarder.auth.answers import AGENT, foreign_answer, has_answer_line
 from forwarder.http.dial import Failed
 from forwarder.http.exchange import final_response
+from forwarder.http.http1 import write_head
 from forwarder.http.wire import Gone
-from forwarder.routing.peer import MOST_VOTERS
 from forwarder.transfers import standby_report
 
+PING, NODES = b"/.p2p/ping", b"/.p2p/nodes"
 LARGEST = 4 << 20
 # After so many misses in a row a path is looked at less often.
 HOPELESS = 10
 SLOW = 3
 
 
+def own_get(route, target: bytes, lines=()) -> bytes:
+    """Returns the head of a GET that the forwarder itself sends. An upgrade has header `lines` of its own."""
+    return write_head(b"GET %s HTTP/1.1" % target, [route.host_line, AGENT, b"Accept-Encoding: identity", *lines])
+
+
 async def ask(peer, key, target=PING, role=None):
-    """Sends a GET: (answering node, body, milliseconds). @param role that the peer's certificate must have @raises Failed"""
-    fleet, route, fresh, last = peer.fleet, peer.routes[key], False, ""
-    for _ in range(3 + len(fleet.secrets.keys) + (MOST_VOTERS if route.is_shared() else 0)):
-        began = time.monotonic()
+    """Sends a GET: (body, milliseconds). @param role that the peer's certificate must have @raises Failed"""
+    fleet, route, fresh = peer.fleet, peer.routes[key], False
+    while True:
         upstream, used = await route.pool.take(fresh)
-        if upstream.member is not None:
-            # The handshake has had its own time limit.
-            began = time.monotonic()
-        until = began + fleet.settings.timeoutSeconds
-        if role is not None and (upstream.member is None or upstream.member.role != role):
+        # The handshake has had its own time limit.
+        began = time.monotonic()
+        if role is not None and upstream.member.role != role:
             route.pool.give(upstream)
             raise Failed("it has not shown the certificate of a %s" % role)
         try:
-            question = Question(route, upstream, target)
-            upstream.send(question.head)
-            response, body = await asyncio.wait_for(_read(upstream), max(0.01, until - time.monotonic()))
+            upstream.send(own_get(route, target))
+            response, body = await asyncio.wait_for(_read(upstream), fleet.settings.timeoutSeconds)
         except asyncio.TimeoutError:
             upstream.abort("no answer in time")
             raise Failed("no answer within %g s" % fleet.settings.timeoutSeconds)
         except Gone as gone:
             upstream.abort("gone")
-            if used and not fresh:
+            if used:
                 fresh = True
                 continue
             raise Failed("no answer: %s" % gone)
@@ -51,17 +52,9 @@ async def ask(peer, key, target=PING, role=None):
             route.pool.give(upstream)
         else:
             upstream.abort("done")
-        try:
-            node, fault, theirs = question.judge(response)
-        except Again as again:
-            last = str(again)
-            continue
-        if fault:
-            raise Failed("%s refused it: %s" % (node.decode("ascii", "replace"), fault))
-        peer.learn_clock(theirs)
-        fleet.trust.note(node.decode("ascii", "replace"), upstream, False)
-        return node, body, (time.monotonic() - began) * 1000
-    raise Failed(last)
+        if not has_answer_line(response):
+            raise Failed(foreign_answer(response, peer.node.name))
+        return body, (time.monotonic() - began) * 1000
 
 
 async def _read(upstream):
@@ -146,7 +139,7 @@ class Prober:
         peer = self.peer
         path = peer.choice.find(key)
         try:
-            _, body, milliseconds = await ask(peer, key)
+            body, milliseconds = await ask(peer, key)
             peer.good(key, milliseconds)
             peer.say_daemon(_daemon(body))
             if peer.daemon == "up":

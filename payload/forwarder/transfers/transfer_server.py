@@ -15,7 +15,7 @@ import re
 import time
 from typing import Any
 
-from forwarder.auth.signed.identity import answer_line
+from forwarder.auth.answers import answer_line
 from forwarder.http.exchange import Exchange, reply
 from forwarder.http.http1 import Malformed, write_head
 from forwarder.http.wire import Gone, Wire
@@ -69,11 +69,11 @@ class TransferServer:
         try:
             return await self._answer(exchange, who)
         except Denied as denial:
-            self.fleet.events.add("transfer refused", peer=who.sender, reason=str(denial))
+            self.fleet.events.add("transfer refused", peer=who.name, reason=str(denial))
             status, message = 403, str(denial)
         except Unanswered as refusal:
             status, message = refusal.status, str(refusal)
-        exchange.refuse(status, message, self._headers(who, status))
+        exchange.refuse(status, message, self._headers(status))
         return False
 
     def end_all_of(self, nodes: set[str]) -> None:
@@ -87,7 +87,7 @@ class TransferServer:
             return await self._list(exchange, who)
         if target is None or request.method not in (b"PUT", b"POST", b"GET"):
             raise Unanswered(400, UNKNOWN_REQUEST)
-        key, offset = (who.sender, target[1]), int(target[2] or 0)
+        key, offset = (who.name, target[1]), int(target[2] or 0)
         body = await read_body(exchange)
         if request.method == b"PUT" and body and key not in self.sessions:
             await self._open(key, os.fsdecode(body))
@@ -101,30 +101,30 @@ class TransferServer:
         if request.method == b"GET":
             chunks = await session.read(offset, WAIT_SECONDS)
             if chunks or not session.has_ended or offset < session.produced:
-                return await send_output(exchange, chunks, self._headers(who, 200))
-            result = await self._result(who.sender, session)
-        text, lines = json.dumps(result).encode(), self._headers(who, 200)
+                return await send_output(exchange, chunks, self._headers(200))
+            result = await self._result(who.name, session)
+        text, lines = json.dumps(result).encode(), self._headers(200)
         return bool(reply(exchange.client, request, b"application/json", text, lines))
 
     async def _list(self, exchange: Exchange, who: Any) -> bool:
         body, access = await read_body(exchange), read_access(os.path.dirname(self.fleet.nodes))
         state, node = self.fleet.state, self.fleet.settings.node
-        if not await self._listings.take(who.sender, WAIT_SECONDS):
+        if not await self._listings.take(who.name, WAIT_SECONDS):
             raise Unanswered(429, f"{BUSY} other nodes are listing files")
         try:
             loop = asyncio.get_running_loop()
             text = await loop.run_in_executor(
                 None,
                 lambda: (
-                    self._offer.answer(body, access, state, node, who.sender)
+                    self._offer.answer(body, access, state, node, who.name)
                     if state
                     else listing(body, access, False)
                 ),
             )
         finally:
-            self._listings.give_back(who.sender)
+            self._listings.give_back(who.name)
         chunks = [text[start : start + CHUNK_BYTES] for start in range(0, len(text), CHUNK_BYTES)]
-        return await send_output(exchange, chunks, self._headers(who, 200))
+        return await send_output(exchange, chunks, self._headers(200))
 
     async def _open(self, key: tuple[str, bytes], command: str) -> None:
         folder = os.path.dirname(self.fleet.nodes)
@@ -182,10 +182,8 @@ class TransferServer:
         busy = sum(not one.has_ended or one.kept_from < one.produced for one in sessions)
         return max(MIN_WINDOW, SHARED_WINDOW // max(1, busy))
 
-    def _headers(self, who: Any, status: int) -> list[bytes]:
-        fleet = self.fleet
-        proof = answer_line(who.key, fleet.name, who.nonce, status, None, fleet.clock.now())
-        return [b"Cache-Control: no-store, no-transform", proof]
+    def _headers(self, status: int) -> list[bytes]:
+        return [b"Cache-Control: no-store, no-transform", answer_line(self.fleet.name, status)]
 
 
 async def read_body(exchange: Exchange) -> bytes:

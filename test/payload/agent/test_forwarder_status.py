@@ -14,7 +14,7 @@ FOLDER = ROOT + "/opt/ringrift-p2p/paths"
 SUMMARY = {
     "watched": {"h1": {"active": "tailscale", "up": ["tailscale"], "down": {}, "daemon": "up", "more": 1}},
     "cutOff": ["h3"], "waiting": [], "notListening": {"127.64.0.1:8770": "in use"}, "mistake": "the settings: no object", "lendsToken": True,
-    "encryptionProblem": "it is damaged", "tailnetProblem": "No such file or directory", "tokenProblem": None,
+    "tailnetProblem": "No such file or directory", "tokenProblem": None,
     "relays": {"r1": None, "r2": "connection refused"},
 }
 
@@ -61,7 +61,7 @@ class AForwarder(unittest.TestCase):
         self.assertEqual(forwarder_status.fact(), {
             "watched": {"h1": {"active": "tailscale", "up": ["tailscale"], "down": {}, "daemon": "up"}},
             "cutOff": ["h3"], "waiting": ["127.64.0.1:8770: in use"], "mistake": "the settings: no object",
-            "troubles": ["the direct path is closed: it is damaged", "tailscaled does not say where nodes are: No such file or directory"], "error": None, "lendsToken": True,
+            "troubles": ["tailscaled does not say where nodes are: No such file or directory"], "error": None, "lendsToken": True,
             "relays": {"r1": None, "r2": "connection refused"},
         })
 

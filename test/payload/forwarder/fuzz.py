@@ -11,11 +11,9 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 PROGRAM = os.path.abspath(os.path.join(HERE, "..", "..", "..", "payload", "forwarder"))
 sys.path.insert(0, os.path.dirname(PROGRAM))
 
-from forwarder.auth.signed.identity import sign
+import identities
 from forwarder.config.settings import loopback
-from forwarder.http.http1 import Length
 
-SECRET = b"a fleet secret for fuzzing on loopback"
 TOKEN = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
 NUMBER = re.compile(rb"/n(\d+)")
 MOST_MEMORY = 60 << 10
@@ -274,22 +272,21 @@ class Run:
         pick = self.random
         many = [self.good() for _ in range(pick.randrange(0, 4))]
         bad = self.bad() if pick.random() < 0.6 else b""
-        text = b"".join(self.wire(*request, is_inside=is_inside) for request, _ in many)
-        if bad and is_inside:
-            bad = self.signed_somewhere(bad)
+        text = b"".join(self.wire(*request) for request, _ in many)
         if bad and bad.startswith((b"POST /n", b"GET /n")) and b"\r\n\r\n" in bad:
             # A request with a valid head may arrive before its body proves invalid, but never as two requests.
             self.meant.add(self.number)
-        data = text + bad
-        if not data:
+        if not text + bad:
             return
+        # TLS cannot be closed in one direction, so a last invalid request ends the connection.
+        data = text + bad + (b"\0\r\n\r\n" if is_inside else b"")
         # Requests before the first invalid one must be answered, whatever follows them.
         right = list(itertools.takewhile(lambda one: one[0][1].endswith(self.RIGHT), many))
-        # Occasionally truncated.
-        if pick.random() < 0.1:
+        # Occasionally truncated. Inside TLS that lasts until a timeout, so it is rarer there.
+        if pick.random() < (0.02 if is_inside else 0.1):
             data, right = data[: pick.randrange(1, len(data) + 1)], []
         try:
-            reader, writer = await asyncio.open_connection(host, port)
+            reader, writer = await (self.open_as_a if is_inside else asyncio.open_connection)(host, port)
         except ConnectionError as error:
             self.finding("client: %s" % error)
             return
@@ -348,7 +345,7 @@ class Run:
                 request, number = waiting.pop(0) if waiting else (None, None)
                 status = int(first.split(b" ")[1])
                 if status >= 400:
-                    # An error response is the last one; requests signed before the receiver's start are always refused.
+                    # An error response is the last one.
                     # The other forwarder's own error responses keep the connection open.
                     if (b"connection", b"close") in headers:
                         waiting.clear()
@@ -366,29 +363,19 @@ class Run:
         finally:
             sending.cancel()
 
-    def wire(self, method, target, headers, body, is_inside=False):
-        lines = list(headers)
-        if is_inside:
-            lines.append(self.identity(method, target, body, headers))
-        return ("%s %s HTTP/1.1\r\n%s\r\n\r\n" % (method, target, "\r\n".join(lines))).encode() + body
+    def wire(self, method, target, headers, body):
+        return ("%s %s HTTP/1.1\r\n%s\r\n\r\n" % (method, target, "\r\n".join(headers))).encode() + body
 
-    def identity(self, method, target, body, headers):
-        framing = Length(len(body))
-        if any("chunked" in line.lower() for line in headers):
-            framing.length = None
-        line, _ = sign(SECRET, b"a", self.numbers[0], b"b", method.encode(), target.encode(), framing, int(time.time() * 1000))
-        return line.decode()
-
-    def signed_somewhere(self, bad):
-        """An invalid request from a member of the fleet, which may have a fault."""
-        first, end, rest = bad.partition(b"\r\n")
-        parts = first.split(b" ")
-        if not end or len(parts) < 2:
-            return bad
-        framing = Length(0)
-        framing.length = None
-        line, _ = sign(SECRET, b"a", self.numbers[0], b"b", parts[0], parts[1], framing, int(time.time() * 1000))
-        return first + end + line + b"\r\n" + rest
+    async def open_as_a(self, host, port):
+        """Connects as a member of the fleet, which may have a fault."""
+        loop, plain = asyncio.get_event_loop(), socket.socket()
+        plain.setblocking(False)
+        await loop.sock_connect(plain, (host, port))
+        await loop.sock_sendall(plain, b"GET /.p2p/mtls HTTP/1.1\r\nUpgrade: p2p-tls\r\n\r\n")
+        await loop.sock_recv(plain, 4096)
+        reader, writer = await asyncio.open_connection(sock=plain, ssl=self.context, server_hostname="")
+        await reader.readuntil(b"\r\n\r\n")
+        return reader, writer
 
     # --- the complete run -------------------------------------------------------------------
 
@@ -400,19 +387,19 @@ class Run:
             self.numbers = random.sample(range(1000000, 4000000), 2)
             port, *others = free_ports(5)
             ports = {"a": others[:2], "b": others[2:]}
+            listed, self.context = identities.issue(folder, "ab"), identities.client_context(folder, "a")
             nodes = {
-                name: {"number": number, "port": port, "tailscale": "127.0.0.1:%d" % ports[name][0], "watch": True}
+                name: {"number": number, "port": port, "tailscale": "127.0.0.1:%d" % ports[name][0], "watch": True, **listed[name]}
                 for name, number in zip("ab", self.numbers)
             }
             write(folder, "nodes", json.dumps({"nodes": nodes}))
-            write(folder, "secret", SECRET.decode() + "\n")
             children = {}
             try:
                 for name in "ab":
                     own = {
                         "node": name, "daemonPort": daemon, "inboundHost": "127.0.0.1", "inboundPort": ports[name][0],
-                        "adminPort": ports[name][1], "secretFile": os.path.join(folder, "secret"), "headSeconds": 2, "tailnet": "tun",
-                        "stallSeconds": 2, "answerSeconds": 4, "holdSeconds": 0, "requestsPerPeer": 512,
+                        "adminPort": ports[name][1], "identity": identities.identity(folder, name), "headSeconds": 2, "tailnet": "tun",
+                        "idleSeconds": 5, "stallSeconds": 2, "answerSeconds": 4, "holdSeconds": 0, "requestsPerPeer": 512,
                     }
                     write(folder, name, json.dumps(own))
                     words = ["--settings", os.path.join(folder, name), "--nodes", os.path.join(folder, "nodes"), "--state", os.path.join(folder, name + "-state")]

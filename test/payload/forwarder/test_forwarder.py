@@ -10,7 +10,6 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload")))
 
 from forwarder import events
-from forwarder.auth.signed.identity import AHEAD, MOST_NONCES, WINDOW, Gate, Refused, answer_line, read_answer, sign
 from forwarder.config import settings
 from forwarder.http.http1 import Chunked, Length, Malformed, read_request, read_response
 from forwarder.routing import tailnet_devices
@@ -65,7 +64,7 @@ class FindingADevice(unittest.TestCase):
         self.assertEqual(tailnet_devices.read(b'{"BackendState": "Running", "Peer": {"a": 1}}'), [])
 
     def test_is_only_done_for_nodes_that_the_tailnet_reaches(self):
-        own = {"node": "a", "inboundPort": 8779, "adminPort": 8778, "secretFile": "/secret"}
+        own = {"node": "a", "inboundPort": 8779, "adminPort": 8778, "identity": OWN["identity"]}
         device = {"number": 2, "device": "h1", "deviceTag": "tag:nodes", "tailscale": "100.64.0.9"}
         nodes = {"a": {"number": 1}, "b": device, "c": {"number": 3, "methods": ["direct"], "device": "h1", "deviceTag": "tag:nodes"}}
         devices = tailnet_devices.read(status(("h1", "tag:nodes", "100.64.0.1", True, "")))
@@ -233,104 +232,7 @@ class Chunks(unittest.TestCase):
                 chunked.take(b"A: %s\r\n" % (b"b" * 200))
 
 
-class Identities(unittest.TestCase):
-    KEY, OTHER, NOW = b"k" * 20, b"o" * 20, 1_800_000_000_000
-
-    def line(self, receiver=b"b", method=b"GET", target=b"/x", body=0, now=NOW, key=KEY, sender=b"a"):
-        return sign(key, sender, 7, receiver, method, target, Length(body), now)[0].decode()
-
-    def check(self, gate, line, first="GET /x HTTP/1.1", now=NOW, more=(), entry=False):
-        request = read_request("\r\n".join([first, line, *more, "", ""]).encode())
-        try:
-            return gate.check(request, request.body(), now, entry).sender
-        except Refused as refused:
-            return refused.fault
-
-    def gate(self, keys=(KEY,)):
-        return Gate(b"b", self.NOW - AHEAD - 1000, list(keys))
-
-    def test_are_accepted_once(self):
-        gate, line = self.gate(), self.line()
-        self.assertEqual([self.check(gate, line), self.check(gate, line)], ["a", "replay"])
-
-    def test_sign_every_part_of_the_request(self):
-        gate = self.gate()
-        self.assertEqual(self.check(gate, self.line(), "GET /y HTTP/1.1"), "signature")
-        self.assertEqual(self.check(gate, self.line(), "POST /x HTTP/1.1"), "signature")
-        self.assertEqual(self.check(gate, self.line(body=3), "GET /x HTTP/1.1", more=["Content-Length: 4"]), "body")
-        self.assertEqual(self.check(gate, self.line(key=self.OTHER)), "signature")
-        self.assertEqual(self.check(gate, self.line(receiver=b"c")), "receiver")
-        self.assertEqual(self.check(gate, self.line(sender=b"b")), "sender")
-        for before, after in ((" a ", " c "), (" 7 ", " 8 "), (str(self.NOW), str(self.NOW + 1))):
-            self.assertEqual(self.check(gate, self.line().replace(before, after, 1)), "signature", before)
-        self.assertEqual(self.check(gate, "X-P2P-Identity: p2p1 a b"), "identity")
-        self.assertEqual(self.check(gate, "A: b"), "identity")
-        self.assertEqual(self.check(gate, self.line() + "\r\n" + self.line()), "identity")
-
-    def test_may_use_the_second_secret_during_a_rotation(self):
-        self.assertEqual(self.check(self.gate([self.OTHER, self.KEY]), self.line()), "a")
-
-    def test_for_any_receiver_are_accepted_only_by_nodes_that_serve_the_entry(self):
-        gate = self.gate()
-        for target in (b"/.p2p/ping", b"/.p2p/nodes"):
-            line, first = self.line(receiver=b"*", target=target), "GET %s HTTP/1.1" % target.decode()
-            self.assertEqual(self.check(gate, line, first), "receiver")
-            self.assertEqual(self.check(gate, line, first, entry=True), "a")
-
-    def test_for_any_receiver_never_reach_a_daemon(self):
-        # Otherwise it could be replayed once to every other voter.
-        self.assertEqual(self.check(self.gate(), self.line(receiver=b"*"), entry=True), "receiver")
-
-    def test_are_limited_in_age_by_the_window_and_the_start(self):
-        gate = self.gate()
-        self.assertEqual(self.check(gate, self.line(now=self.NOW - WINDOW - 1)), "clock")
-        self.assertEqual(self.check(gate, self.line(now=self.NOW + AHEAD + 1)), "clock")
-        self.assertEqual(self.check(gate, self.line(now=self.NOW + AHEAD)), "a")
-        # Signed before this process started to record nonces.
-        self.assertEqual(self.check(gate, self.line(now=self.NOW - 2000)), "clock")
-
-    def test_are_not_accepted_again_after_a_restart(self):
-        for ahead in range(-WINDOW, AHEAD + 1, 500):
-            line = self.line(now=self.NOW + ahead)
-            self.assertEqual(self.check(Gate(b"b", self.NOW - WINDOW - AHEAD, [self.KEY]), line), "a", ahead)
-            again = Gate(b"b", self.NOW + 1, [self.KEY])
-            for later in range(1, WINDOW, 500):
-                self.assertEqual(self.check(again, line, now=self.NOW + later), "clock", (ahead, later))
-            # A sender that signs with the reported time is accepted at once.
-            told = again.time(self.NOW + 1)
-            self.assertEqual(self.check(again, self.line(now=told), now=self.NOW + 1), "a")
-
-    def test_are_not_accepted_again_after_the_clock_was_set_back(self):
-        gate, line = self.gate(), self.line()
-        self.assertEqual(self.check(gate, line), "a")
-        hour = 3600000
-        self.assertEqual(self.check(gate, self.line(now=self.NOW + hour), now=self.NOW + hour), "a")
-        self.assertEqual(self.check(gate, line), "clock")
-        # Other senders are not locked out for an hour because of that.
-        self.assertEqual(self.check(gate, self.line(now=self.NOW + 1000)), "a")
-
-    def test_that_were_forgotten_are_rejected_by_their_age(self):
-        gate, first = self.gate(), self.line()
-        self.assertEqual(self.check(gate, first), "a")
-        # Simulates a flood of signed requests within the window.
-        gate._seen[self.NOW // 1000].update(os.urandom(12) for _ in range(MOST_NONCES))
-        self.assertEqual(self.check(gate, self.line(now=self.NOW + 2000), now=self.NOW + 2000), "a")
-        self.assertEqual(self.check(gate, first, now=self.NOW + 2000), "clock")
-        self.assertEqual(gate.time(self.NOW), self.NOW // 1000 * 1000 + 1000)
-        self.assertLessEqual(sum(map(len, gate._seen.values())), MOST_NONCES)
-
-    def test_prove_who_sent_an_answer(self):
-        nonce = b"0" * 24
-        line = answer_line(self.KEY, b"b", nonce, 502, "daemon", self.NOW)
-        response = read_response(b"HTTP/1.1 502 Bad\r\n" + line + b"\r\n\r\n")
-        self.assertEqual(read_answer(response, self.KEY, nonce), (b"b", "daemon", self.NOW))
-        self.assertIsNone(read_answer(response, self.OTHER, nonce))
-        self.assertIsNone(read_answer(response, self.KEY, b"1" * 24))
-        self.assertIsNone(read_answer(read_response(b"HTTP/1.1 200 OK\r\n" + line + b"\r\n\r\n"), self.KEY, nonce))
-        self.assertIsNone(read_answer(read_response(b"HTTP/1.1 502 Bad\r\n\r\n"), self.KEY, nonce))
-
-
-OWN = {"node": "a", "inboundPort": 8779, "adminPort": 8778, "secretFile": "/s", "tailnet": "tun"}
+OWN = {"node": "a", "inboundPort": 8779, "adminPort": 8778, "identity": {"file": "/identity", "roots": "/roots"}, "tailnet": "tun"}
 FLEET = {
     "methods": ["tailscale", "relay", "cloudflare", "direct"],
     "nodes": {
@@ -381,6 +283,7 @@ class Settings(unittest.TestCase):
             return str(caught.exception)
 
         self.assertEqual(mistake({"misses": 0}), "misses: expected a number from 1 to 100, got 0")
+        self.assertEqual(mistake({"identity": None}), "identity: expected an object with file and roots")
         self.assertEqual(mistake({"hurry": 1}), "the settings: hurry is not known")
         self.assertEqual(mistake({"node": "z"}), "node z itself is not among the fleet's nodes")
         self.assertEqual(mistake({"inboundPort": 70000}), "inboundPort: expected a number from 1 to 65535, got 70000")
@@ -391,12 +294,6 @@ class Settings(unittest.TestCase):
         self.assertEqual(mistake(nodes=bad), "nodes.b.direct: 'a b' is not an address")
         with self.assertRaises(settings.Mistake):
             settings.parse(b"{", b"{}")
-
-    def test_keep_learnt_nodes_that_the_list_does_not_have(self):
-        own = json.dumps({"nodes": {"a": {"number": 1}}}).encode()
-        learned = {"a": {"number": 9}, "b": {"number": 2}, "c": {"number": 1}}
-        self.assertEqual(json.loads(settings.complete(own, learned)), {"nodes": {"a": {"number": 1}, "b": {"number": 2}}})
-        self.assertEqual(settings.complete(own, {}), own)
 
     def test_read_secrets_from_files(self):
         with tempfile.TemporaryDirectory() as folder:

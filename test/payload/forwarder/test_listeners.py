@@ -61,9 +61,9 @@ class ListenAddresses(unittest.TestCase):
         self.assertEqual(self.loop.open(), ["0.0.0.0:8779", "127.0.0.1:8778", "127.64.0.2:8770", "127.64.0.3:8770", "[::]:8779"])
         self.assertEqual([self.listeners.unbound, self.listeners.closed_door(), self.events], [{}, [], []])
 
-    def test_need_a_secret_for_the_inbound_port_and_a_peer_for_its_address(self):
+    def test_need_a_certificate_for_the_inbound_port_and_a_peer_for_its_address(self):
         self.bind()
-        self.fleet.trust.obstacle = lambda: "no fleet secret"
+        self.fleet.trust.obstacle = lambda: "cannot encrypt"
         del self.fleet.peers["c"]
         self.bind()
         self.assertEqual(self.loop.open(), ["127.0.0.1:8778", "127.64.0.2:8770"])

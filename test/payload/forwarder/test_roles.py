@@ -9,7 +9,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "payload"))
 
 from forwarder.auth import roles
-from forwarder.auth.admission import Certificate, Member, admit, allows_signatures, role_by_name
+from forwarder.auth.admission import Certificate, Member, admit
 from forwarder.config import settings
 from forwarder.config.values import Mistake
 from forwarder.jobs.worker_answers import without_commands
@@ -87,9 +87,9 @@ class RelayCommands(unittest.TestCase):
             self.assertRaises(ValueError, without_commands, body)
 
 
-def parse(mode="both", head=(), **nodes):
-    own = {"node": "a", "inboundPort": 1, "adminPort": 2, "secretFile": "/secret"}
-    own["identity"] = {"mode": mode, "file": "/identity", "roots": "/roots"}
+def parse(head=(), **nodes):
+    own = {"node": "a", "inboundPort": 1, "adminPort": 2}
+    own["identity"] = {"file": "/identity", "roots": "/roots"}
     entries = {name: {"number": ord(name), **more} for name, more in {"a": {}, **nodes}.items()}
     fleet = {**dict(head), "nodes": entries}
     return settings.parse(json.dumps(own).encode(), json.dumps(fleet).encode())
@@ -104,25 +104,9 @@ class TheList(unittest.TestCase):
     def test_is_refused_if_an_identity_cannot_be_read(self):
         for entry in (
             *({"fingerprint": "AB" * 32}, {"fingerprint": 1}, {"fingerprints": "1" * 64}),
-            *({"role": "leader"}, {"fingerprint": "2" * 64, "role": None}, {"tlsOnly": "yes"}),
+            *({"role": "leader"}, {"fingerprint": "2" * 64, "role": None}),
             {"fingerprint": "1" * 64},
         ):
             with self.assertRaises(Mistake, msg=entry):
                 parse(b=entry, c={"fingerprint": "1" * 64})
-        self.assertRaises(Mistake, parse, mode="on")
         self.assertRaises(Mistake, parse, head={"serial": "2"})
-
-    def test_decides_who_may_still_sign(self):
-        nodes = {"b": {"tlsOnly": True}, "c": {}}
-        for listed, wanted in (
-            (parse("off", **nodes), "bcx"),
-            (parse("both", **nodes), "cx"),
-            (parse("both", {"tlsOnly": True}, **nodes), ""),
-            (parse("required", **nodes), ""),
-        ):
-            self.assertEqual("".join(n for n in "bcx" if allows_signatures(n, listed)), wanted)
-
-    def test_limits_signing_nodes_once_it_has_roles(self):
-        self.assertEqual([role_by_name(name, parse()) for name in "ax"], ["voter", "voter"])
-        listed = parse(b={"fingerprint": "1" * 64, "role": "worker"})
-        self.assertEqual([role_by_name(name, listed) for name in "bx"], ["worker", "worker"])

@@ -1,10 +1,8 @@
-/** Real forwarders on loopback that have certificates, and one list of nodes. */
+/** Real forwarders on loopback that have roles, and one list of nodes. */
 
 import * as fs from "node:fs";
-import * as path from "node:path";
 import {
   type Authority,
-  authorityOf,
   type Issued,
   nodeCertificate,
 } from "../../../../components/features/identity/certificates";
@@ -14,6 +12,7 @@ import {
   type Answer,
   ask,
   type Ask,
+  AUTHORITY,
   daemon,
   type Daemon,
   type Forwarder,
@@ -21,18 +20,15 @@ import {
   type ForwarderOptions,
   freeNumber,
   freePort,
+  identityOf,
   type NodeEntry,
-  temporaryFolder,
 } from "./forwarders";
 
-export type Mode = "off" | "both" | "required";
 export type Entries = Record<string, Omit<NodeEntry, "port">>;
 
 export interface NodeOptions {
   /** @default "worker" */
   readonly role?: "voter" | "worker";
-  /** @default the fleet's */
-  readonly mode?: Mode;
   /** Paths to the node, given the inbound ports. @default direct */
   readonly paths?: (inbound: number) => Partial<NodeEntry> | Promise<Partial<NodeEntry>>;
   readonly own?: Record<string, unknown>;
@@ -40,8 +36,6 @@ export interface NodeOptions {
 }
 
 export interface FleetOptions {
-  /** @default "required" */
-  readonly mode?: Mode;
   /** Called when all paths exist. */
   readonly own?: () => Record<string, unknown>;
   readonly head?: () => Record<string, unknown>;
@@ -56,8 +50,8 @@ export interface CertifiedNode {
   readonly port: number;
   readonly files: { readonly file: string; readonly roots: string };
   ask(peer: string, request?: Ask): Promise<Answer>;
-  /** Installs a mode or a list, and waits until the forwarder has read them. */
-  install(change: { mode?: Mode; entries?: Entries; serial?: number }): Promise<void>;
+  /** Installs a list, and waits until the forwarder has read them. */
+  install(change: { entries: Entries; serial?: number }): Promise<void>;
 }
 
 export interface CertifiedFleet<Name extends string> {
@@ -87,25 +81,19 @@ export async function certified<Name extends string>(
   wanted: Record<Name, NodeOptions>,
   options: FleetOptions = {},
 ): Promise<CertifiedFleet<Name>> {
-  const authority = await authorityOf("an identity secret for tests on loopback");
   const entries: Entries = {};
   const prepared = [];
   for (const [name, node] of Object.entries<NodeOptions>(wanted)) {
-    const [inbound, number, folder] = [await freePort(), freeNumber(), temporaryFolder()];
-    const { keyPem, certificate, fingerprint } = await certificateOf(authority, name, number);
-    const files = {
-      file: path.join(folder, "identity.pem"),
-      roots: path.join(folder, "roots.pem"),
-    };
-    writeSecretFile(files.file, keyPem + certificate);
-    writeSecretFile(files.roots, authority.root.certificate);
+    const [inbound, number] = [await freePort(), freeNumber()];
+    const { fingerprint } = await identityOf(name);
     const paths = (await node.paths?.(inbound)) ?? { direct: `127.0.0.1:${inbound}` };
     const role = node.role ?? "worker";
     entries[name] = { number, fingerprint, role, watch: role === "voter", ...paths };
-    prepared.push({ name, node, inbound, files });
+    prepared.push({ name, node, inbound });
   }
   const started = [];
   for (const one of prepared) started.push([one.name, await start(one, entries, options)]);
+  const authority = await AUTHORITY;
   return { nodes: Object.fromEntries(started) as Record<Name, CertifiedNode>, entries, authority };
 }
 
@@ -113,11 +101,10 @@ interface Prepared {
   readonly name: string;
   readonly node: NodeOptions;
   readonly inbound: number;
-  readonly files: CertifiedNode["files"];
 }
 
 async function start(
-  { name, node, inbound, files }: Prepared,
+  { name, node, inbound }: Prepared,
   first: Entries,
   options: FleetOptions,
 ): Promise<CertifiedNode> {
@@ -125,7 +112,6 @@ async function start(
   const port = await freePort();
   const withPort = (entries: Entries) =>
     Object.fromEntries(Object.entries(entries).map(([other, one]) => [other, { ...one, port }]));
-  const identity = (mode: Mode) => ({ identity: mode === "off" ? undefined : { mode, ...files } });
   const head = {
     methods: ["tailscale", "cloudflare", "direct", "relay"],
     serial: 1,
@@ -139,7 +125,6 @@ async function start(
     daemonPort: own.port,
     nodes: withPort(first),
     own: {
-      ...identity(node.mode ?? options.mode ?? "required"),
       entryPort: port,
       ...options.own?.(),
       ...node.own,
@@ -149,15 +134,14 @@ async function start(
   const addressOf = (peer: string) => loopbackAddress(first[peer]?.number ?? 0);
   return {
     port,
-    files,
+    files: { file: `${running.folder}/identity.pem`, roots: `${running.folder}/roots.pem` },
     forwarder: running,
     daemon: own,
     address: addressOf(name),
     ask: (peer, request) => ask(addressOf(peer), port, request),
-    install: async ({ mode, entries, serial = 1 }) => {
+    install: async ({ entries, serial = 1 }) => {
       const before = (await running.status()).settings;
-      const list = entries && { ...head, serial, nodes: withPort(entries) };
-      running.configure(mode ? identity(mode) : {}, list);
+      running.configure({}, { ...head, serial, nodes: withPort(entries) });
       await eventually(async () => (await running.status()).settings !== before || undefined);
     },
   };

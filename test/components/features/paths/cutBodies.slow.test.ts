@@ -1,7 +1,7 @@
 import { isSoak } from "../../../e2e/soak";
 import { type Member, relayed } from "../relay/relayed";
 import { certified } from "./certified";
-import { cleanUp, edge, link, type Link, pair } from "./forwarders";
+import { cleanUp, edge, link, type Link } from "./forwarders";
 import { CUT_SETTINGS, Halves } from "./halves";
 
 // Half a model must not look complete. ../relay/brokers.test.ts has the brokers.
@@ -29,22 +29,7 @@ function pathOf(kind: "direct" | "tunnel") {
 }
 
 describe("a body that is cut never looks whole", () => {
-  it.each(
-    some<["direct" | "tunnel", boolean]>(["direct", false], ["direct", true], ["tunnel", false]),
-  )("with signatures: %s, encrypted by the forwarders: %s", async (kind, encrypts) => {
-    const { own, paths } = pathOf(kind);
-    const { a, b, toB } = await pair({
-      waysToB: paths,
-      own,
-      ownB: CUT_SETTINGS,
-      optionsA: { encrypts },
-      optionsB: { encrypts },
-      handle: halves.handle,
-    });
-    await halves.expectEveryCutNoticed({ near: a, far: b, to: toB, wire });
-  });
-
-  it.each(some<"direct" | "tunnel">("tunnel", "direct"))("with mutual TLS: %s", async (kind) => {
+  it.each(some<"direct" | "tunnel">("tunnel", "direct"))("on the path %s", async (kind) => {
     const { own, paths } = pathOf(kind);
     const { nodes } = await certified(
       { a: { role: "voter" }, b: { paths } },

@@ -262,12 +262,11 @@ describe("a tunnel", () => {
   it("gets the node's name, a checked certificate and the Access headers, which no other path gets", async () => {
     const mesh = await tunnel();
     await becomes(mesh.a, "cloudflare");
-    const before = mesh.edge.requests.length;
     expect(JSON.parse((await post(mesh, "/over")).body)).toMatchObject({
       url: "/over",
       from: mesh.fromA,
     });
-    const sent = mesh.edge.requests.slice(before).find(({ url }) => url === "/over");
+    const sent = mesh.edge.requests.at(-1);
     expect(sent?.host).toBe(`localhost:${mesh.edge.port}`);
     expect(sent?.headers).toMatchObject({
       "cf-access-client-id": "the-id.access",
@@ -290,9 +289,10 @@ describe("a tunnel", () => {
       const mesh = await tunnel({ own: { misses: 100 } });
       await becomes(mesh.a, "cloudflare");
       mesh.edge.status = status;
+      mesh.edge.drop();
       expect((await get(mesh, "/safe")).status).toBe(200);
-      // After an edge's 502 a request may have been processed, so it is not repeated; after 403 or 530 it is.
-      expect((await post(mesh, "/unsafe")).status).toBe(status === 502 ? 502 : 200);
+      // The edge has refused the upgrade, before any request was sent, so the next path may get it.
+      expect((await post(mesh, "/unsafe")).status).toBe(200);
       const path = (await mesh.a.status()).peers["b"]?.paths.find(
         (one) => one.path === "cloudflare",
       );
@@ -309,14 +309,14 @@ describe("a tunnel", () => {
       number: other.nodes["b"]?.number,
       cloudflare: `https://localhost:${wrong.port}`,
     };
-    mesh.a.configure({ caFile: wrong.certificate }, { nodes: { a: mesh.nodes["a"], c } });
+    mesh.a.configure({ caFile: wrong.certificate }, { nodes: { ...mesh.nodes, c } });
     const found = await eventually(async () => {
       const path = (await mesh.a.status()).peers["c"]?.paths.find(
         (one) => one.path === "cloudflare",
       );
       return path?.up === false ? path : undefined;
     });
-    expect(found.reason).toBe("b refused it: receiver");
+    expect(found.reason).toBe("b answered, not c");
     expect(other.daemonB.seen).toEqual([]);
   });
 });

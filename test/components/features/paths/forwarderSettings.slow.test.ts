@@ -13,6 +13,7 @@ import {
   forwarder,
   freeNumber,
   freePort,
+  identityOf,
   pair,
   type Pair,
   temporaryFolder,
@@ -86,14 +87,13 @@ describe("new settings", () => {
     },
   );
 
-  it("keep the last secret while its file is invalid, and report that once", async () => {
-    const mesh = await pair();
-    const file = path.join(mesh.a.folder, "secret");
-    const good = fs.readFileSync(file, "utf8");
+  it("keep the last Access token while its file is invalid, and report that once", async () => {
+    const good = JSON.stringify({ client_id: "the-id.access", client_secret: "the-secret" });
+    const mesh = await pair({ optionsA: { access: good } });
+    const file = path.join(mesh.a.folder, "access");
     const ways: [() => void, RegExp][] = [
-      [() => fs.chmodSync(file, 0o644), /mode 0644 instead of 0600$/],
       [() => fs.rmSync(file), /No such file/],
-      [() => fs.writeFileSync(file, ""), /no secret of at least 16 characters$/],
+      [() => mesh.a.writeRaw("access", "{}"), /client_id cannot be a header$/],
     ];
     const says = (reason: RegExp | null) =>
       eventually(async () => {
@@ -105,11 +105,11 @@ describe("new settings", () => {
       await says(reason);
       expect((await post(mesh)).status).toBe(200);
       // Written atomically: a partial file would be rejected again.
-      await mesh.a.writeSecret(good);
+      mesh.a.writeRaw("access", good);
       await says(null);
     }
     const events = (await mesh.a.events()).map(({ what }) => what);
-    expect(events.filter((what) => what === "secret refused")).toHaveLength(ways.length);
+    expect(events.filter((what) => what === "access refused")).toHaveLength(ways.length);
   });
 
   it("that were deleted are reported, with no other effect", async () => {
@@ -141,7 +141,8 @@ describe("new settings", () => {
 
   it("that give the host another node's name are applied as a whole", async () => {
     const mesh = await pair();
-    const { b, ...rest } = mesh.nodes;
+    const { fingerprint } = await identityOf("b");
+    const [rest, b] = [{ a: mesh.nodes["a"] }, { ...mesh.nodes["b"], fingerprint }];
     mesh.b.configure({ node: "renamed" }, { nodes: { ...rest, renamed: b } });
     mesh.a.configure({}, { nodes: { ...rest, renamed: b } });
     await eventually(async () =>
@@ -229,18 +230,22 @@ describe("a full disk", () => {
 });
 
 describe("an entry", () => {
-  it("is enough for a new node: it is accepted, and gets the list of the others", async () => {
+  it("is enough for a new node: it gets the list of the others", async () => {
     const { edge } = await import("./forwarders");
     const mesh = await pair({ ownB: { servesEntry: true } });
     const door = await edge(mesh.b.inbound);
     const own = await daemon();
     const [inbound, entryPort] = [await freePort(), await freePort()];
     const newcomer = { number: freeNumber(), port: mesh.toB.port };
+    await identityOf("late");
+    mesh.b.configure({}, { serial: 2, nodes: { ...mesh.nodes, late: newcomer } });
+    await eventually(async () => "late" in (await mesh.b.status()).peers || undefined);
     const late = await forwarder({
       name: "late",
       daemonPort: own.port,
       inbound,
-      nodes: { late: newcomer },
+      // It knows the voter's certificate, but no path to it.
+      nodes: { late: newcomer, b: { number: mesh.nodes["b"]?.number ?? 0, port: mesh.toB.port } },
       entry: `https://localhost:${door.port}`,
       learn: true,
       own: { caFile: door.certificate, entryPort },
@@ -249,7 +254,7 @@ describe("an entry", () => {
     const before = await told();
     const answer = await ask("127.64.0.0", entryPort);
     expect(JSON.parse(answer.body)).toMatchObject({ from: loopbackAddress(newcomer.number) });
-    await eventually(async () => ("b" in (await late.status()).peers ? true : undefined));
+    await eventually(async () => ("a" in (await late.status()).peers ? true : undefined));
     // The nodes have their own addresses, so none may register under the entry's address, before or after the change.
     expect([before.status, (await told()).status]).toEqual([421, 421]);
     expect(mesh.daemonB.seen.filter(({ method }) => method === "POST")).toEqual([]);

@@ -7,13 +7,15 @@ import * as https from "node:https";
 import * as net from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
-import { certificatesOf } from "../../../../components/features/paths/certificates";
+import {
+  authorityOf,
+  nodeCertificate,
+} from "../../../../components/features/identity/certificates";
 import { loopbackAddress } from "../../../../hosts/plan/number";
 import { eventually } from "../../../eventually";
 import { wheelsOf } from "./wheels";
 
 export const FORWARDER = path.join(__dirname, "../../../../payload/forwarder");
-export const SECRET = "a fleet secret for tests on loopback";
 
 /**
  * Settings that shorten tests; test/e2e/paths.test.ts uses the defaults. The timeout must exceed a health check's duration
@@ -230,6 +232,8 @@ export interface Edge extends Listening {
   readonly upgraded: Buffer[];
   /** Status that the edge returns itself; null: forwards requests. */
   status: number | null;
+  /** Ends the WebSockets that are open. */
+  drop(): void;
 }
 
 /**
@@ -301,6 +305,8 @@ export async function edge(target: number | (() => number)): Promise<Edge> {
     },
   );
   const upgraded: Buffer[] = [];
+  const clients: net.Socket[] = [];
+  const drop = () => clients.splice(0).forEach((client) => client.destroy());
   server.on("upgrade", (request: http.IncomingMessage, client: net.Socket, early: Buffer) => {
     const { url = "", method = "", headers } = request;
     requests.push({ host: headers.host ?? "", url, headers });
@@ -319,9 +325,10 @@ export async function edge(target: number | (() => number)): Promise<Edge> {
       socket.setNoDelay(true);
       socket.on("data", (data: Buffer) => upgraded.length < MOST_RECORDED && upgraded.push(data));
     }
+    clients.push(client);
     client.pipe(origin).pipe(client);
   });
-  return Object.assign(state, { ...(await listen(server)), certificate, requests, upgraded });
+  return Object.assign(state, { ...(await listen(server)), certificate, requests, upgraded, drop });
 }
 
 export interface NodeEntry {
@@ -336,17 +343,22 @@ export interface NodeEntry {
   readonly cloudflare?: string;
   readonly direct?: string;
   readonly relay?: readonly string[];
+  /** @default that of the certificate which `forwarder` gives to this name */
   readonly fingerprint?: string;
   readonly fingerprints?: readonly string[];
+  /** @default "voter" */
   readonly role?: string;
-  readonly tlsOnly?: boolean;
+}
+
+interface NodeList {
+  readonly nodes: Readonly<Record<string, object | undefined>> | undefined;
+  readonly [head: string]: unknown;
 }
 
 export interface Admin {
   readonly settings: string;
   readonly mistake: string | null;
   readonly waiting: string[];
-  readonly encryptionProblem: string | null;
   readonly eventsProblem: string | null;
   readonly tailnetProblem: string | null;
   readonly refused: Record<string, number>;
@@ -360,7 +372,6 @@ export interface Admin {
     problem: string | null;
     fingerprint: string | null;
     serial: number;
-    plain: string[];
     refusals: { node: string; role: string; method: string; path: string; count: number }[];
   } | null;
   readonly peers: Record<
@@ -368,7 +379,6 @@ export interface Admin {
     {
       active: string | null;
       daemon: string | null;
-      clockSkewMilliseconds: number;
       requests: number;
       paths: {
         path: string;
@@ -397,10 +407,8 @@ export interface Forwarder {
   status(): Promise<Admin>;
   events(): Promise<Event[]>;
   /** Rewrites the files; the forwarder detects the change. */
-  configure(own: Record<string, unknown>, fleet?: unknown): void;
-  writeRaw(file: "own" | "nodes" | "secret" | "access" | "clock", text: string): void;
-  /** Replaces the fleet's secret, and the certificates that are derived from it. */
-  writeSecret(text: string): Promise<void>;
+  configure(own: Record<string, unknown>, fleet?: NodeList): void;
+  writeRaw(file: "own" | "nodes" | "access", text: string): void;
   kill(signal: NodeJS.Signals): Promise<void>;
   start(): Promise<void>;
   /** Starts it again without waiting until it is ready. */
@@ -436,12 +444,7 @@ export interface ForwarderOptions {
   /** Folder with its code. @default this checkout's */
   readonly program?: string;
   readonly own?: Record<string, unknown>;
-  readonly secret?: string;
-  /** False for a forwarder like that of 0.1.0, which knows no encryption. @default true */
-  readonly encrypts?: boolean;
   readonly access?: string;
-  /** Clock offset in seconds; `writeRaw("clock", …)` sets it. */
-  readonly clock?: number;
   readonly state?: string;
   /** Forwarders of one machine would compete for it: it is where the others reach this node. @default false */
   readonly ownAddress?: boolean;
@@ -455,14 +458,26 @@ function ofEach<T extends object, K extends keyof T>(all: Readonly<Record<string
   return Object.fromEntries(Object.entries(all).map(([name, one]) => [name, one[key]]));
 }
 
-/** A copy of the program that never asks for encryption, and passes that question on to its daemon. */
-function withoutEncryption(): string {
-  const folder = path.join(temporaryFolder(), "forwarder");
-  fs.cpSync(FORWARDER, folder, { recursive: true });
-  const older =
-    "ENCRYPT = None\ndef connect(route, make, seconds): return route.dial(make, seconds)\n";
-  fs.appendFileSync(path.join(folder, "auth/signed/encryption.py"), older);
-  return folder;
+export const AUTHORITY = authorityOf("an identity secret for tests on loopback");
+/** The fingerprints of all nodes that have been started or listed at a start. */
+const fingerprints = new Map<string, string>();
+
+/** Returns the texts of a node's identity files. A name always gets the same ones. */
+export async function identityOf(name: string) {
+  const authority = await AUTHORITY;
+  const own = await nodeCertificate(authority, { name, number: 1, hostKey: null, generation: 1 });
+  fingerprints.set(name, own.fingerprint);
+  const roots = authority.root.certificate;
+  return { text: own.keyPem + own.certificate, roots, fingerprint: own.fingerprint };
+}
+
+/** Returns a list's text, with the defaults of `NodeEntry`. */
+export function listText({ nodes, ...head }: NodeList): string {
+  const entries = Object.entries(nodes ?? {}).map(([name, entry]) => [
+    name,
+    { fingerprint: fingerprints.get(name), role: "voter", ...entry },
+  ]);
+  return JSON.stringify({ ...head, nodes: Object.fromEntries(entries) as object });
 }
 
 /** Starts a forwarder and waits until it is ready. */
@@ -480,13 +495,13 @@ export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
     inboundHost: "127.0.0.1",
     inboundPort: options.inbound,
     adminPort: admin,
-    secretFile: file("secret"),
+    identity: { mode: "required", file: file("identity.pem"), roots: file("roots.pem") },
     ...FAST,
     ...(options.access === undefined ? {} : { accessFile: file("access") }),
     ...(options.brokers === undefined ? {} : { brokersFile: file("brokers") }),
     ...options.own,
   };
-  let fleet: unknown = {
+  let fleet: NodeList = {
     methods: options.methods ?? ["tailscale", "cloudflare", "direct"],
     nodes: options.nodes,
     ...options.head,
@@ -495,21 +510,17 @@ export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
     ...(options.brokers === undefined ? {} : { brokers: ofEach(options.brokers, "kind") }),
   };
   write("own", JSON.stringify(own));
-  write("nodes", JSON.stringify(fleet));
-  const writeSecret = async (text: string) => {
-    const certificates = await certificatesOf(text);
-    write("secret", text);
-    if (options.encrypts !== false) write("secret.pem", certificates);
-  };
-  await writeSecret(`${options.secret ?? SECRET}\n`);
+  await Promise.all(Object.keys(options.nodes).map(identityOf));
+  write("nodes", listText(fleet));
+  const { text: identity, roots } = await identityOf(options.name);
+  write("identity.pem", identity);
+  write("roots.pem", roots);
   if (options.access !== undefined) write("access", options.access);
   if (options.brokers) write("brokers", JSON.stringify(ofEach(options.brokers, "login")));
-  if (options.clock !== undefined) write("clock", `${options.clock}`);
 
   const kinds = Object.values(options.brokers ?? {}).map(({ kind }) => kind);
   const libraries = options.libraries ?? (await wheelsOf(kinds));
 
-  const code = options.program ?? (options.encrypts === false ? withoutEncryption() : FORWARDER);
   let child: ChildProcess | undefined;
   let output = "";
   const get = async (page: string): Promise<Record<string, unknown>> => {
@@ -523,16 +534,7 @@ export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
     arguments_.push("--state", options.state ?? file("state"));
     if (options.ownAddress) arguments_.push("--own-address");
     arguments_.push(...libraries.flatMap((wheel) => ["--library", wheel]));
-    const program =
-      options.clock === undefined
-        ? ["-IB", code]
-        : [
-            "-IBc",
-            `import sys, time; real = time.time; ` +
-              `time.time = lambda: real() + float(open(${JSON.stringify(file("clock"))}).read()); ` +
-              `sys.path.insert(0, ${JSON.stringify(path.dirname(FORWARDER))}); ` +
-              `from forwarder import main; main.main(sys.argv[1:])`,
-          ];
+    const program = ["-IB", options.program ?? FORWARDER];
     const limit = options.descriptors === undefined ? "" : `ulimit -n ${options.descriptors}; `;
     const disk = options.fullDisk ? "ulimit -f 0; " : "";
     const shell = ["-c", `${limit}${disk}exec python3 "$@"`, "sh", ...program, ...arguments_];
@@ -575,10 +577,9 @@ export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
       own = { ...own, ...changed };
       if (nodes !== undefined) fleet = nodes;
       write("own", JSON.stringify(own));
-      write("nodes", JSON.stringify(fleet));
+      write("nodes", listText(fleet));
     },
     writeRaw: write,
-    writeSecret,
     kill,
     launch,
     start: async () => {

@@ -15,23 +15,20 @@ import {
   pair,
   type Pair,
 } from "./forwarders";
-import { identityOf, type Signing } from "./signing";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
-// All external traffic arrives at the one inbound port: directly and over the tailnet as plain HTTP, through the node's
+// All external traffic arrives at the one inbound port: directly and over the tailnet as it is, through the node's
 // tunnel and the shared entry behind an edge. A forwarder's other listeners are on loopback.
 let mesh: Pair;
 let door: Edge;
-const identity = (signing: Signing = {}) => identityOf(mesh.nodes["a"]?.number ?? 0, signing);
 
 /** A request through the edge: status and error. */
-function through(id: string | null, path = "/x"): Promise<[number, string | undefined]> {
+function through(path: string): Promise<[number, string | undefined]> {
   return new Promise((resolve, reject) => {
     const ca = readFileSync(door.certificate);
-    const headers = id === null ? {} : { "X-P2P-Identity": id };
     const request = https.request(
-      { host: "localhost", port: door.port, path, headers, ca, agent: false },
+      { host: "localhost", port: door.port, path, ca, agent: false },
       (answer) => {
         answer.resume();
         const fault = answer.headers["x-p2p-fault"];
@@ -48,42 +45,13 @@ function through(id: string | null, path = "/x"): Promise<[number, string | unde
 beforeAll(async () => {
   mesh = await pair({ ownB: { servesEntry: true } });
   door = await edge(mesh.b.inbound);
-  await eventually(async () => ((await through(identity()))[0] === 200 ? true : undefined));
 });
 afterAll(cleanUp);
 beforeEach(() => mesh.daemonB.seen.splice(0));
 
 describe("a tunnel and the entry", () => {
-  it.each<[string, () => string | null, [number, string]]>([
-    ["no identity", () => null, [401, "identity"]],
-    ["garbage for one", () => "p2p1 a b", [401, "identity"]],
-    ["another secret's", () => identity({ secret: "somebody else's secret" }), [401, "signature"]],
-    ["another path's", () => identity({ target: "/y" }), [401, "signature"]],
-    ["another node's", () => identity({ receiver: "c" }), [421, "receiver"]],
-    ["one for anybody", () => identity({ receiver: "*" }), [421, "receiver"]],
-    ["an old one", () => identity({ time: Date.now() - 31_000 }), [401, "clock"]],
-  ])("refuse %s, and nothing reaches the daemon", async (_, make, expected) => {
-    expect(await through(make())).toEqual(expected);
-    expect(mesh.daemonB.seen).toEqual([]);
-  });
-
-  it("accept an identity once, whichever path it takes the second time", async () => {
-    const id = identity();
-    expect((await through(id))[0]).toBe(200);
-    expect(await through(id)).toEqual([401, "replay"]);
-    const direct = await ask("127.0.0.1", mesh.b.inbound, {
-      path: "/x",
-      headers: { "X-P2P-Identity": id },
-    });
-    expect([direct.status, direct.headers["x-p2p-fault"]]).toEqual([401, "replay"]);
-    expect(mesh.daemonB.seen).toHaveLength(1);
-  });
-
-  it("send the list of nodes to each member once, and nothing else", async () => {
-    const id = identity({ receiver: "*", target: "/.p2p/nodes" });
-    expect(await through(id, "/.p2p/nodes")).toEqual([200, undefined]);
-    expect(await through(id, "/.p2p/nodes")).toEqual([401, "replay"]);
-    expect((await through(null, "/.p2p/nodes"))[0]).toBe(401);
+  it.each(["/x", "/.p2p/ping", "/.p2p/nodes"])("refuse %s without a certificate", async (path) => {
+    expect(await through(path)).toEqual([401, "identity"]);
     expect(mesh.daemonB.seen).toEqual([]);
   });
 });
@@ -105,7 +73,8 @@ describe("an entry with several voters behind it", () => {
         const inbound = await freePort();
         const node = { name, daemonPort: mesh.daemonB.port, inbound, own };
         // Separate listening addresses, since both run on one machine here.
-        return forwarder({ ...node, nodes: { [name]: entries[name as "v" | "w"] } });
+        const caller = { late: { ...late.late, port: await freePort() } };
+        return forwarder({ ...node, nodes: { ...caller, [name]: entries[name as "v" | "w"] } });
       }),
     );
     const [v, w] = serving;
@@ -124,6 +93,8 @@ describe("an entry with several voters behind it", () => {
       inbound: await freePort(),
       nodes,
       learn: true,
+      // Above the voters', whose lists have only themselves and this node.
+      head: { serial: 2 },
       entry: `https://localhost:${many.port}`,
       own: { caFile: many.certificate, entryPort },
     });
@@ -133,12 +104,6 @@ describe("an entry with several voters behind it", () => {
     for (let done = 0; done < 6; done += 1)
       expect((await ask("127.64.0.0", entryPort)).status).toBe(200);
     expect(mesh.daemonB.seen).toHaveLength(6);
-    const receivers = many.requests
-      .filter(({ url }) => url === "/")
-      .map(({ headers }) => String(headers["x-p2p-identity"]).split(" ")[2]);
-    // Only the first request has no named receiver, and it is refused.
-    expect(receivers[0]).toBe("*");
-    expect(receivers.slice(1).filter((name) => name !== "v" && name !== "w")).toEqual([]);
     expect((await newcomer.status()).cutOff).toEqual([]);
   });
 
@@ -155,7 +120,6 @@ describe("an entry with several voters behind it", () => {
         },
       ]);
       expect(mesh.daemonB.seen).toEqual([]);
-      expect(many.requests.filter(({ url }) => url === "/told")).toEqual([]);
     },
   );
 
@@ -192,14 +156,18 @@ describe("an entry whose edge always takes the same voter", () => {
         },
       ]),
     );
+    const own = { new: { number: freeNumber(), port } };
     const serving = await Promise.all(
-      names.map((name) =>
+      names.map(async (name) =>
         forwarder({
           name,
           daemonPort: mesh.daemonB.port,
           inbound: inbound[name] ?? 0,
           // All nodes run on one machine here, so only the first one listens for the others and announces them.
-          nodes: name === "v" ? nodes : { [name]: nodes[name] as (typeof nodes)[string] },
+          nodes: {
+            ...(name === "v" ? nodes : { [name]: nodes[name] as (typeof nodes)[string] }),
+            new: { ...own.new, port: await freePort() },
+          },
           own: { servesEntry: name !== "worker" },
         }),
       ),
@@ -210,7 +178,8 @@ describe("an entry whose edge always takes the same voter", () => {
       daemonPort: mesh.daemonA.port,
       inbound: await freePort(),
       learn: true,
-      nodes: { new: { number: freeNumber(), port } },
+      // It knows the certificate of the voter at the entry, but no other node.
+      nodes: { ...own, v: { number: nodes["v"]?.number ?? 0, port } },
       entry: `https://localhost:${same.port}`,
       own: { caFile: same.certificate, entryPort: await freePort() },
     });
@@ -232,9 +201,7 @@ describe("an entry whose edge always takes the same voter", () => {
       cutOff: [],
     });
     expect(serving).toHaveLength(3);
-    expect(new Set(same.requests.map(({ url }) => url))).toEqual(
-      new Set(["/.p2p/nodes", "/.p2p/ping"]),
-    );
+    expect(new Set(same.requests.map(({ url }) => url))).toEqual(new Set(["/.p2p/mtls"]));
     // An edge may challenge clients without a user agent.
     expect(new Set(same.requests.map(({ headers }) => headers["user-agent"]))).toEqual(
       new Set(["p2p-fleet"]),

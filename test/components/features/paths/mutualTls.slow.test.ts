@@ -16,7 +16,7 @@ import {
 } from "./certified";
 import { ask, atTheEnd, cleanUp, edge, type Edge, link, type Link, raw } from "./forwarders";
 
-// Mutual TLS in mode `required`, on every path. ../relay/brokers.test.ts has the brokers.
+// Mutual TLS on every path. ../relay/brokers.test.ts has the brokers.
 
 jest.setTimeout(240_000);
 afterEach(cleanUp);
@@ -119,6 +119,20 @@ describe("mutual TLS", () => {
     expect((await nodes.r.forwarder.status()).relayed).toEqual(["a", "b"]);
   });
 
+  it("works between forwarders that start on a full disk", async () => {
+    const options = { fullDisk: true };
+    const { nodes } = await certified({ a: { role: "voter", options }, b: { options } });
+    expect((await answers(nodes.a, "b")).status).toBe(200);
+  });
+
+  it("delivers the refusal of a large body that is still being sent", async () => {
+    const refuse = (_: http.IncomingMessage, response: http.ServerResponse) =>
+      Boolean(response.writeHead(413, { Connection: "close" }).end("too large"));
+    const { nodes } = await certified({ a: { role: "voter" }, b: {} }, { handle: refuse });
+    const answer = await nodes.a.ask("b", { method: "POST", body: "x".repeat(600_000) });
+    expect(answer).toMatchObject({ status: 413, body: "too large" });
+  });
+
   it("holds a fast sender back instead of buffering its data", async () => {
     let sent = 0;
     const piece = Buffer.alloc(1 << 20);
@@ -178,15 +192,29 @@ describe("a certificate", () => {
   });
 
   it("is the only way in", async () => {
-    const { nodes } = await certified({ b: { role: "voter" }, old: { mode: "off" } });
-    expect((await nodes.old.ask("b", { path: "/health" })).status).toBe(502);
+    const { nodes } = await certified({ b: { role: "voter" } });
     const send = (text: string) => raw("127.0.0.1", nodes.b.forwarder.inbound, text);
     expect(await send("GET /health HTTP/1.1\r\n\r\n")).toMatch(/^HTTP\/1.1 401/);
+    expect(await send("GET /.p2p/ping HTTP/1.1\r\n\r\n")).toMatch(/^HTTP\/1.1 401/);
     expect(await send("GET /.p2p/mtls HTTP/1.1\r\n\r\n")).toMatch(/^HTTP\/1.1 426/);
     const upgrade = "GET /.p2p/mtls HTTP/1.1\r\nUpgrade: p2p-tls\r\n\r\n";
     expect(await send(`${upgrade}GET /health HTTP/1.1\r\n\r\n`)).not.toMatch(/200 OK/);
     expect(nodes.b.daemon.seen).toEqual([]);
-    expect((await nodes.b.forwarder.status()).refused).toMatchObject({ handshake: 1 });
+    expect((await nodes.b.forwarder.status()).refused).toMatchObject({ handshake: 1, identity: 2 });
+    const events = await nodes.b.forwarder.events();
+    expect(events.map(({ reason }) => reason)).toContain(
+      "identity: mutual TLS is required (1 so far)",
+    );
+  });
+
+  it("does not cover a second request that is smuggled behind an allowed one", async () => {
+    const { nodes } = await certified({ worker: {}, b: { role: "voter" } });
+    await answers(nodes.worker, "b");
+    nodes.b.daemon.seen.splice(0);
+    const requests = ["/status", "/admin"].map((url) => `GET ${url} HTTP/1.1\r\nHost: x\r\n\r\n`);
+    const text = await raw(nodes.b.address, nodes.worker.port, requests.join(""), /HTTP\/1.1 403/);
+    expect(text.match(/HTTP\/1\.1 \d+/g)).toEqual(["HTTP/1.1 200", "HTTP/1.1 403"]);
+    expect(nodes.b.daemon.seen.map(({ url }) => url)).toEqual(["/status"]);
   });
 
   it("from another root is refused, even with a listed fingerprint", async () => {

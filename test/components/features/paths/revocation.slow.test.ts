@@ -140,20 +140,3 @@ describe("a host that missed the run", () => {
     expect(fs.existsSync(path.join(late.forwarder.folder, "state/fetched-nodes.json"))).toBe(false);
   });
 });
-
-describe("without identities", () => {
-  it("a mailbox ends with the secret that opened it", async () => {
-    const paths = () => ({ relay: ["relay"] });
-    const { nodes, entries } = await certified(
-      { relay: {}, stays: { paths }, gone: { paths } },
-      { mode: "off" },
-    );
-    await relays(nodes.relay, ["gone", "stays"]);
-    for (const node of [nodes.relay, nodes.stays]) {
-      await node.forwarder.writeSecret("the next secret of this fleet\n");
-      await node.install({ entries: without(entries, "gone") });
-    }
-    await relays(nodes.relay, ["stays"]);
-    await answers(nodes.relay, "stays");
-  });
-});

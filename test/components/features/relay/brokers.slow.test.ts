@@ -1,11 +1,8 @@
-import { execFileSync } from "node:child_process";
-import { projectRoot } from "../../../../components/shared/projectRoot";
 import { eventually } from "../../../eventually";
-import { hasCommit } from "../../../history";
-import { itUnless } from "../../../skip";
 import { answers as reaches, certified } from "../paths/certified";
-import { cleanUp, link, temporaryFolder } from "../paths/forwarders";
+import { cleanUp, link } from "../paths/forwarders";
 import { CUT_SETTINGS, Halves } from "../paths/halves";
+import { releasedForwarder, withHistory } from "../paths/released";
 import { type Broker, type Kind, ownServer } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
 
@@ -13,18 +10,6 @@ import { isAt, type Member, relayed } from "./relayed";
 // servers, for which there is no difference to the stack's own.
 
 jest.setTimeout(240_000);
-
-/** Its forwarder has clients of its own for all brokers. */
-const RELEASED = "79b2d2c";
-const git = ["-C", projectRoot()];
-const released = hasCommit(RELEASED);
-
-function releasedForwarder(): string {
-  const folder = temporaryFolder();
-  const input = execFileSync("git", [...git, "archive", `${RELEASED}:payload/forwarder`]);
-  execFileSync("tar", ["-xC", folder], { input });
-  return folder;
-}
 
 describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s as the relay", (kind) => {
   const relay = `broker:${kind}`;
@@ -90,12 +75,11 @@ describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s as the relay", (kind) => 
     });
   });
 
-  const withHistory = itUnless(!released && "no Git history");
   withHistory("connects to a forwarder of the last release", async () => {
     const nodes = (await relayed({
       nodes: ["older", "newer"],
       brokers: { [relay]: { kind, loginOf: () => ({ url: server.url }) } },
-      forwarders: { older: { program: releasedForwarder(), libraries: [] } },
+      forwarders: { older: { program: releasedForwarder() } },
     })) as Record<"older" | "newer", Member>;
     const request = { method: "POST", body: "x".repeat(300_000) };
     for (const [from, to] of [

@@ -21,7 +21,6 @@ import {
 import {
   briefKey,
   joinSecretOf,
-  keyForBoth,
   startKey,
   type StartKeyOptions,
 } from "../../../../components/features/rentals/startKey";
@@ -40,7 +39,6 @@ import {
   forwarder,
   freeNumber,
   freePort,
-  SECRET,
   temporaryFolder,
 } from "../paths/forwarders";
 
@@ -179,7 +177,7 @@ it("gives a machine a certificate of its own and the Access token, unseen by the
 });
 
 it.each<[string, () => Attempt, string]>([
-  ["a key from the fleet's secret", () => ({ key: key({ secret: SECRET }) }), "is not from this"],
+  ["a key from another secret", () => ({ key: key({ secret: "another" }) }), "is not from this"],
   ["a key of an earlier generation", () => ({ key: key({ generation: 1 }) }), "was revoked"],
   ["an expired key", () => ({ key: key({}, Date.now() - 91 * DAY) }), "has expired"],
   ["a lasting key while keys expire", () => ({ key: key({ expires: false }) }), "has expired"],
@@ -189,7 +187,6 @@ it.each<[string, () => Attempt, string]>([
   ["a name with other characters", () => ({ name: "vast-1/CN=voter" }), "for names like vast-"],
   ["a name of the inventory", () => ({ name: "vast-OFF" }), "is in the inventory"],
   ["another fleet's pin", () => ({ more: [sha256("other")] }), "fleet outputs --format onstart"],
-  ["an old start script", () => ({ program: "ask.py", more: [] }), "HTTP Error 410"],
 ])("refuses %s", async (_, attempt, reason) => {
   const said = await start(attempt());
   expect(said).toContain(reason);
@@ -197,14 +194,19 @@ it.each<[string, () => Attempt, string]>([
 });
 
 it("accepts the keys of a migration, of user data, and those that do not expire", async () => {
-  const both = keyForBoth(key({ secret: SECRET }), key());
-  await secretsOf({ key: both });
-  const brief = briefKey(both, secret, new Date());
-  expect(brief).not.toContain(both.split(":")[1]);
+  // Providers' templates may still have the key that 0.13.0 printed with `p2p:identity: both`.
+  await secretsOf({ key: [key({ secret: "shared" }), ...key().split(":").slice(0, 2)].join(":") });
+  const brief = briefKey(key(), secret, new Date());
+  expect(brief).not.toContain(key().split(":")[1]);
   await secretsOf({ key: brief });
   expect(briefKey(key({ expires: false }), secret, new Date())).toBe(brief);
   writePolicy({ keysExpire: false });
   await secretsOf({ key: key({ expires: false }, Date.now() - 400 * DAY) });
+});
+
+it("creates keys that stay the same for a while, and are valid for at least two months", () => {
+  const at = (day: string) => key({}, Date.parse(day)).split(":")[0];
+  expect([at("2026-12-19"), at("2026-12-20")]).toEqual(["vast-2-20270303", "vast-2-20270303"]);
 });
 
 it("derives start keys only from the newest identity secret", () => {
@@ -284,6 +286,9 @@ it("admits a guest as a guest, until it is retired, adopted, or its issuer or ge
   await isServed(true);
   expect(voter.daemon.seen.at(-1)?.from).toBe(loopbackAddress(number));
   expect((await request("/start_job", "POST")).status).toBe(403);
+  // A Mac adds the addresses on this page to its loopback.
+  const { body } = await ask("127.0.0.1", voter.forwarder.admin, { path: "/ready" });
+  expect(body).toContain(`"${loopbackAddress(number)}"`);
 
   const endings: [object, object?][] = [
     [{ retired: [number] }],

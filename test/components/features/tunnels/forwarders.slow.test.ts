@@ -9,13 +9,9 @@ import { cleanUp, edge, link, type Link } from "../paths/forwarders";
 
 afterEach(cleanUp);
 
-it.each([
-  ["with identity required", "required", null],
-  ["with identity off", "off", null],
-  ["that a probe meets while the request waits", "off", "/health"],
-] as const)("names a challenge of the edge %s", async (_, mode, unanswered) => {
-  const server = createServer(({ url }, reply) => {
-    if (url !== unanswered) reply.writeHead(403, { "cf-mitigated": "challenge" }).end();
+it("names a challenge of the edge", async () => {
+  const server = createServer((_, reply) => {
+    reply.writeHead(403, { "cf-mitigated": "challenge" }).end();
   });
   await once(server.listen(0, "127.0.0.1").unref(), "listening");
   const tunnel = await edge((server.address() as AddressInfo).port);
@@ -24,7 +20,7 @@ it.each([
       a: {},
       b: { role: "voter", paths: () => ({ cloudflare: `https://localhost:${tunnel.port}` }) },
     },
-    { mode, own: () => ({ caFile: tunnel.certificate, holdSeconds: 0 }) },
+    { own: () => ({ caFile: tunnel.certificate, holdSeconds: 0 }) },
   );
   const { body } = await nodes.a.ask("b", { path: "/health" });
   server.close();
@@ -33,27 +29,29 @@ it.each([
 
 describe("a node with a tunnel and a direct path", () => {
   const [HEALTH, MODEL] = ["/health", "/files/models/best.pth"];
+  const ANSWER = Buffer.alloc(200_000);
   const methods = ["cloudflare", "direct"];
 
   async function start(head: object, entry: object = {}) {
     let direct!: Link;
+    let behindEdge!: Link;
     let tunnel!: Awaited<ReturnType<typeof edge>>;
     const paths = async (inbound: number) => {
-      [direct, tunnel] = [await link(inbound), await edge(inbound)];
+      [direct, behindEdge] = [await link(inbound), await link(inbound)];
+      tunnel = await edge(behindEdge.port);
       return {
         cloudflare: `https://localhost:${tunnel.port}`,
         direct: `127.0.0.1:${direct.port}`,
         ...entry,
       };
     };
-    // Without identities, the edge sees each request's URL.
     const {
       nodes: { a },
     } = await certified(
       { a: {}, b: { role: "voter", paths } },
       {
-        mode: "off",
         own: () => ({ caFile: tunnel.certificate, settleSeconds: 0 }),
+        handle: (_, response) => Boolean(response.end(ANSWER)),
         head: () => ({ methods, leader: { node: "b", term: 1 }, ...head }),
       },
     );
@@ -66,8 +64,14 @@ describe("a node with a tunnel and a direct path", () => {
       direct,
       reported: async () => Reflect.get(await status(), "filesByTunnel") as string[],
       async tunnelled(): Promise<string[]> {
-        for (const path of [HEALTH, MODEL]) expect((await a.ask("b", { path })).status).toBe(200);
-        return [HEALTH, MODEL].filter((path) => tunnel.requests.some(({ url }) => url === path));
+        // The edge sees only ciphertext, so a request is recognised by the size of its answer.
+        const found = [];
+        for (const path of [HEALTH, MODEL]) {
+          behindEdge.passed.splice(0);
+          expect((await a.ask("b", { path })).status).toBe(200);
+          if (Buffer.concat(behindEdge.passed).length > ANSWER.length) found.push(path);
+        }
+        return found;
       },
     };
   }

@@ -1,1 +1,0 @@
-"""Handles requests that are signed with the fleet's secret, for stacks without mutual TLS."""
