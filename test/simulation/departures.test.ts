@@ -7,7 +7,7 @@ withoutWaiting();
 async function retiring() {
   const stack = new SimulatedStack(["h1", "h2", "h3", "w4", "c5"]);
   const policy = { workers: { maxUnreachable: "50%" } };
-  stack.settings = { paths: { enabled: true }, identitySecret: "s".repeat(40), policy };
+  stack.settings = { policy };
   await stack.up();
   stack.edit("c5", { status: "retired" });
   stack.hosts.moreFacts = (name) => {

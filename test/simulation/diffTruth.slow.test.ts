@@ -63,7 +63,6 @@ async function withApis(stack: SimulatedStack): Promise<SimulatedStack> {
   stack.hosts.redeem = () => Promise.resolve(undefined);
   stack.settings = {
     ...(await startApis()),
-    identitySecret: "i".repeat(40),
     cloudflareSecret: "c".repeat(40),
     source: sourceAt(1),
     ringrift: true,

@@ -25,7 +25,7 @@ const failing = (kind: string, seconds: number): Partial<Rule> => ({
 let stack: SimulatedStack;
 beforeEach(async () => {
   stack = new SimulatedStack(["h1", "w2"], ["h1"]);
-  stack.settings = { paths: { enabled: true }, identitySecret: "s".repeat(40), ringrift: true };
+  stack.settings = { ringrift: true };
   await stack.up();
 });
 

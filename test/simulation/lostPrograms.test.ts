@@ -3,15 +3,14 @@
 import { renderText } from "../../components/fleet/report/text";
 import { type Facts } from "../../components/host/facts";
 import { withOldDaemons } from "./oldDaemons";
-import { SimulatedStack, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, SimulatedStack, withoutWaiting } from "./stack";
 import { addMac, MAC, MAC_ENTRY } from "./walk/releases/team/mac";
 
 withoutWaiting();
 
 type Programs = NonNullable<Facts["programs"]>;
 
-const STAGE = { takeover: true, inventoryCopy: "whole" };
-const FORWARDERS = { paths: { enabled: true }, fleetSecret: "s".repeat(40) };
+const STAGE = { ...NO_FORWARDERS, takeover: true, inventoryCopy: "whole" };
 const NONE: Programs = { awsFolder: null, lost: [], needsSudo: true };
 const OVERWRITES = "even with an older one";
 
@@ -112,7 +111,7 @@ describe("a takeover", () => {
     expect(await says(stack.preview())).toEqual([false, false]);
     // This run ends by printing the commands that turn the forwarders on.
     expect(await says(stack.up())).toEqual([warns, warns]);
-    stack.settings = { ...FORWARDERS, takeover: true, firewall };
+    stack.settings = { takeover: true, firewall };
     expect(await says(stack.preview())).toEqual([warns, warns]);
     await stack.up();
     expect(await says(stack.preview())).toEqual([false, false]);

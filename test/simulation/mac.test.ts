@@ -78,8 +78,6 @@ it("is yellow while the leader refuses a host", async () => {
 it("warns of storage_paths until they name the folders that the standby copies", async () => {
   const stack = new SimulatedStack(["h1", "h2", "h3"]);
   stack.settings = {
-    fleetSecret: "0123456789abcdef".repeat(4),
-    paths: { enabled: true },
     standby: { host: "h2" },
   };
   stack.edit("h1", {
@@ -124,8 +122,6 @@ it.each([
 it("names a watchdog of the team's loop, with the command that ends it", async () => {
   const stack = new SimulatedStack(["h1", "h2", "h3"]);
   stack.settings = {
-    fleetSecret: "0123456789abcdef".repeat(4),
-    paths: { enabled: true },
     ringrift: true,
   };
   const ownLoops: Facts["ownLoops"] = [

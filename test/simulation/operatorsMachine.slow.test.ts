@@ -2,10 +2,9 @@
 
 import { parse } from "yaml";
 import { type Facts } from "../../components/host/facts";
-import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 const HOSTS = ["h1", "h2", "h3", "h4"];
-const PATHS = { paths: { enabled: true }, fleetSecret: "the fleet's secret of a test" };
 const LEAVES = /h5:? leaves the fleet, because the inventory lacks it/;
 
 let stack: SimulatedStack;
@@ -33,9 +32,9 @@ withoutWaiting();
 
 describe("a node that only the hosts list", () => {
   it.each([
-    ["an outdated state", PATHS, true],
-    ["a new state", PATHS, false],
-    ["a new state and no forwarders", {}, false],
+    ["an outdated state", {}, true],
+    ["a new state", {}, false],
+    ["a new state and no forwarders", NO_FORWARDERS, false],
   ])("is named as dropped with %s, until it is gone", async (_, settings, hasState) => {
     await install(settings);
     const outputs = hasState ? stack.outputs : {};
@@ -49,7 +48,7 @@ describe("a node that only the hosts list", () => {
   });
 
   it("is not named again for a worker that has missed its removal", async () => {
-    await install(PATHS);
+    await install({});
     stack.edit("h5", {});
     await stack.up();
     delete stack.entries["h5"];

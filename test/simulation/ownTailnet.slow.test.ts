@@ -20,7 +20,6 @@ afterEach(() => tailnet.close());
 
 const [H1, H2, H3, C4] = ["100.100.0.1", "100.100.0.2", "100.100.0.3", "100.100.0.4"] as const;
 const TAGS = ["tag:lambda-nodes", "tag:local-nodes", "tag:p2p-voters", "tag:vast-nodes"];
-const FORWARDERS = { paths: { enabled: true }, identitySecret: "s".repeat(40) };
 const OWN_DEVICES = { src: ["autogroup:member"], dst: ["autogroup:self"], ip: ["*"] };
 
 const codes = ({ recap }: SimulatedRun) => (recap.conditions ?? []).map(({ code }) => code);
@@ -34,7 +33,6 @@ const reporting = (changes: Partial<TailnetFact>) => (facts: Facts) => ({
 
 /** Deploys with forwarders, and with `p2p:tailnet` as given. */
 async function deployed(settings: object | null = {}): Promise<SimulatedRun> {
-  Object.assign(stack.settings, FORWARDERS);
   if (settings) tailnet.manage(settings);
   return tailnet.up();
 }
@@ -393,7 +391,6 @@ describe("a new policy", () => {
     tailnet.manage({ tagHosts: "h2,h3,c4" });
     await tailnet.up();
     const { policy } = tailnet;
-    Object.assign(stack.settings, FORWARDERS);
     const run = await tailnet.up(engineEnvironment(["up", "-t**::h*", "-t**::c*"]));
     expect([tailnet.policy, stack.hosts.started]).toEqual([policy, []]);
     expect(run.said).toContain("the tailnet's policy does not open its new port yet");

@@ -31,8 +31,7 @@ describe("a deploy", () => {
 
   beforeEach(async () => {
     stack = new SimulatedStack(["h1", "h2", "h3", "h4", "h5"]);
-    const paths = { paths: { enabled: true }, fleetSecret: "the fleet's secret of a test" };
-    stack.settings = { source: sourceAt(1), ...paths };
+    stack.settings = { source: sourceAt(1) };
     await stack.up();
     stack.settings["source"] = sourceAt(2);
   });

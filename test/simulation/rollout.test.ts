@@ -4,10 +4,9 @@ import { TOKEN_MISSING } from "../../components/fleet/converge/fleetToken";
 import { clusterTokenPath } from "../../components/host/names";
 import { requiredToken } from "../../components/host/render";
 import { hostKeyOf } from "../../lab/simulation/inventory";
-import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
-const PATHS = { paths: { enabled: true }, fleetSecret: "the fleet's secret of a test" };
 
 let stack: SimulatedStack;
 const started = (): string[] => [...stack.hosts.started].sort();
@@ -35,7 +34,7 @@ describe("a voter that does not listen yet behind its forwarder, while no vote i
   const REFUSED = "[Errno 111] Connection refused";
 
   beforeEach(async () => {
-    await install(PATHS);
+    await install();
     stack.hosts.faults.set("h3", "off");
   });
 
@@ -165,7 +164,7 @@ describe("the cluster token", () => {
     );
 
   it("is on every host before it is required, and is turned on and off in waves", async () => {
-    await install({ ...PATHS, clusterToken: "first-token" }, VOTERS);
+    await install({ clusterToken: "first-token" }, VOTERS);
     expect([held(), required()]).toEqual([each("first-token"), each(null)]);
     for (const requireAuth of [true, false]) {
       stack.settings["requireAuth"] = requireAuth;
@@ -177,7 +176,7 @@ describe("the cluster token", () => {
   });
 
   it("is rotated by a later run where a wave has failed", async () => {
-    await install({ ...PATHS, clusterToken: "first-token", requireAuth: true }, VOTERS);
+    await install({ clusterToken: "first-token", requireAuth: true }, VOTERS);
     stack.hosts.faults.set("h3", "bad release");
     stack.settings["clusterToken"] = "second-token";
     expect((await stack.up()).recap.light).toBe("red");
@@ -190,7 +189,7 @@ describe("the cluster token", () => {
   });
 
   it("is not rotated while a host is unreachable: no daemon restarts, and the host is named", async () => {
-    await install({ ...PATHS, clusterToken: "first-token", requireAuth: true }, VOTERS);
+    await install({ clusterToken: "first-token", requireAuth: true }, VOTERS);
     stack.hosts.faults.set("h3", "no SSH");
     stack.settings["clusterToken"] = "second-token";
     const { said } = await stack.up();
@@ -203,7 +202,7 @@ describe("the cluster token", () => {
   });
 
   it("is switched by all daemons at once without forwarders, and the run warns of that", async () => {
-    await install({ clusterToken: "first-token" }, VOTERS);
+    await install({ ...NO_FORWARDERS, clusterToken: "first-token" }, VOTERS);
     stack.settings["requireAuth"] = true;
     expect((await stack.up()).said).toContain(
       "the cluster token is switched by all daemons at once, since p2p:paths is off",
@@ -216,7 +215,7 @@ describe("the leader", () => {
   const flagged = () =>
     HOSTS.filter((name) => stack.hosts.host(name).setting("RINGRIFT_IS_COORDINATOR") === "true");
   // With the rules for copies, a move restarts no other daemon.
-  beforeEach(() => install({ ...PATHS, ringrift: { loop: false } }));
+  beforeEach(() => install());
 
   it("moves in one run, the old one first, while a worker trains on", async () => {
     stack.hosts.faults.set("h4", "training");

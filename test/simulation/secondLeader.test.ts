@@ -32,8 +32,7 @@ function endJobs(): void {
 
 beforeEach(async () => {
   stack = new SimulatedStack([...VOTERS, "w1", ...TRAINERS], VOTERS);
-  const paths = { paths: { enabled: true }, fleetSecret: "f".repeat(40) };
-  stack.settings = { source: sourceAt(1), busyWorkers: "drain", ...paths };
+  stack.settings = { source: sourceAt(1) };
   await stack.up();
   stack.settings["source"] = sourceAt(2);
   for (const name of TRAINERS) stack.hosts.faults.set(name, "training");

@@ -2,12 +2,12 @@
 
 import { renderText } from "../../components/fleet/report/text";
 import { NO_OBSTACLE, type OldDaemon, withOldDaemons } from "./oldDaemons";
-import { SimulatedStack, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, SimulatedStack, withoutWaiting } from "./stack";
 
 withoutWaiting();
 
-const STAGE = { takeover: true, inventoryCopy: "whole" };
-const FORWARDERS = { takeover: true, paths: { enabled: true }, fleetSecret: "s".repeat(40) };
+const STAGE = { ...NO_FORWARDERS, takeover: true, inventoryCopy: "whole" };
+const FORWARDERS = { takeover: true };
 const FOREIGN = { ...NO_OBSTACLE, foreign: { path: "/srv/r/ai-service/data", owner: "root" } };
 
 let stack: SimulatedStack;
@@ -187,7 +187,7 @@ describe("the stage with the whole inventory", () => {
     expect((await stack.preview()).recap.next?.command).toMatch(/ --limit w1$/);
     expect((await stack.up({ P2P_LIMIT: "w1" })).recap.next?.text).toContain("h1, h2, h3");
     expect((await stack.up()).recap.next?.command).toContain("p2p:paths.enabled true");
-    stack.settings = { takeover: true };
+    stack.settings = { ...NO_FORWARDERS, takeover: true };
     await stack.up({ P2P_LIMIT: "w1" });
     expect((await stack.up()).recap.next).toBeUndefined();
     expect(stack.hosts.started).toEqual(["h1"]);

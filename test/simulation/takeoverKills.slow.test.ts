@@ -4,12 +4,12 @@ import { withFlags } from "../../components/fleet/common/overrides";
 import { type Facts } from "../../components/host/facts";
 import { SUDO_REFUSED } from "../../components/host/sudoPassword";
 import { type OldDaemon, withOldDaemons } from "./oldDaemons";
-import { type SimulatedRun, SimulatedStack, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, type SimulatedRun, SimulatedStack, withoutWaiting } from "./stack";
 
 withoutWaiting();
 
 const HOSTS = ["h1", "h2", "h3", "w1"];
-const FORWARDERS = { takeover: true, paths: { enabled: true }, fleetSecret: "s".repeat(40) };
+const FORWARDERS = { takeover: true };
 const KILLED = { oldDaemon: null, port: [], health: null, status: null, succession: null };
 
 let stack: SimulatedStack;
@@ -18,7 +18,7 @@ let ofLeader: Partial<Facts>;
 
 beforeEach(() => {
   stack = new SimulatedStack(HOSTS);
-  stack.settings = { takeover: true, inventoryCopy: "whole" };
+  stack.settings = { ...NO_FORWARDERS, takeover: true, inventoryCopy: "whole" };
   [old, ofLeader] = [withOldDaemons(stack), {}];
   for (const name of HOSTS) old[name] = { isUnhealthy: true };
   const before = stack.hosts.moreFacts;

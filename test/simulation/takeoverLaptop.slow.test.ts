@@ -1,11 +1,11 @@
 /** What a takeover does about old daemons that the others hear, and that no run can replace. */
 
 import { type OldDaemon, withOldDaemons } from "./oldDaemons";
-import { SimulatedStack, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, SimulatedStack, withoutWaiting } from "./stack";
 
 withoutWaiting();
 
-const FORWARDERS = { takeover: true, paths: { enabled: true }, fleetSecret: "s".repeat(40) };
+const FORWARDERS = { takeover: true };
 const HELD = "the forwarders would cut off the old daemon of";
 
 let stack: SimulatedStack;
@@ -25,7 +25,7 @@ function listEverywhere(id: string): void {
 beforeEach(() => {
   stack = new SimulatedStack(["h1", "w1", "laptop"], ["h1"]);
   stack.edit("laptop", { ssh_host: "localhost", role: "coordinator" });
-  stack.settings = { takeover: true, inventoryCopy: "whole" };
+  stack.settings = { ...NO_FORWARDERS, takeover: true, inventoryCopy: "whole" };
   old = withOldDaemons(stack);
 });
 

@@ -5,12 +5,12 @@ import { renderText } from "../../components/fleet/report/text";
 import { interruptedText } from "../../components/fleet/run/stepNotes";
 import { type Facts } from "../../components/host/facts";
 import { NO_OBSTACLE, type OldDaemon, withOldDaemons } from "./oldDaemons";
-import { SimulatedStack, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, SimulatedStack, withoutWaiting } from "./stack";
 
 withoutWaiting();
 
-const STAGE = { takeover: true, inventoryCopy: "whole" };
-const FORWARDERS = { takeover: true, paths: { enabled: true }, fleetSecret: "s".repeat(40) };
+const STAGE = { ...NO_FORWARDERS, takeover: true, inventoryCopy: "whole" };
+const FORWARDERS = { takeover: true };
 const CONDA = { interpreter: "/c/bin/python", losesTorch: false, torchPrefix: null, variables: [] };
 
 let stack: SimulatedStack;
@@ -62,7 +62,7 @@ describe("daemons that call themselves unhealthy", () => {
       false,
       "on",
     ]);
-    stack.settings = { inventoryCopy: "whole" };
+    stack.settings = { ...NO_FORWARDERS, inventoryCopy: "whole" };
     expect((await stack.up()).said).toContain("it kills the daemons of h2");
     expect([guardSwitch(), stack.hosts.started]).toEqual(["off", []]);
   });
@@ -174,7 +174,7 @@ describe("printed commands", () => {
 
   it("lose them for a retry outside the stack's own limit", async () => {
     await stack.up();
-    stack.settings = { takeover: true, limit: "w1" };
+    stack.settings = { ...NO_FORWARDERS, takeover: true, limit: "w1" };
     stack.hosts.faults.set("h2", "off");
     expect((await stack.up({ P2P_END_JOBS: "true" })).said).toContain(
       "Then run: P2P_LIMIT=h2 pulumi",
@@ -194,7 +194,7 @@ describe("printed commands", () => {
   });
 
   it("keep them for a retry", async () => {
-    stack.settings = { takeover: true };
+    stack.settings = { ...NO_FORWARDERS, takeover: true };
     stack.hosts.faults.set("w1", "off");
     expect((await stack.up({ P2P_CHOWN: "true" })).said).toContain(
       "P2P_CHOWN=true P2P_LIMIT=w1 pulumi up",

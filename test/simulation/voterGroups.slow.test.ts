@@ -1,4 +1,4 @@
-/** With `p2p:voterRestarts: groups`, an observer of the simulated daemons sees which of them are down together. */
+/** An observer of the simulated daemons sees which of them are down together. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
@@ -11,7 +11,7 @@ async function install(
   entries: Record<string, Record<string, unknown>> = { w1: {} },
 ): Promise<void> {
   stack = new SimulatedStack(VOTERS, VOTERS);
-  stack.settings = { source: sourceAt(1), voterRestarts: "groups" };
+  stack.settings = { source: sourceAt(1) };
   for (const [name, entry] of Object.entries(entries)) stack.edit(name, entry);
   await stack.up();
   stack.settings["source"] = sourceAt(2);
@@ -52,9 +52,9 @@ it("restarts three of nine voters at a time, and the leader last and alone", asy
   expect(await restarts()).toEqual(["w1", "h2 h3 h4", "h5 h6 h7", "h8 h9", "h1"]);
 });
 
-it("restarts one at a time without the setting", async () => {
+it("restarts one at a time with serial", async () => {
   await install();
-  delete stack.settings["voterRestarts"];
+  stack.settings["voterRestarts"] = "serial";
   expect(await restarts()).toEqual(["w1", ...VOTERS.slice(1), "h1"]);
 });
 

@@ -44,8 +44,7 @@ async function decisionsOfADay() {
   };
   const steps = [
     () => {
-      const paths = { paths: { enabled: true }, fleetSecret: "f".repeat(40) };
-      stack.settings = { source: sourceAt(1), busyWorkers: "drain", ...paths };
+      stack.settings = { source: sourceAt(1) };
     },
     () => hosts.faults.set("w1", "stopped"),
     () => {

@@ -10,7 +10,6 @@ const MAC = { p2p_managed: false, supervisor: "launchd" };
 
 async function threeVoters() {
   const stack = new SimulatedStack(["h1", "h2", "h3", "w4"]);
-  stack.settings = { paths: { enabled: true }, identitySecret: "f".repeat(40) };
   await stack.up();
   return stack;
 }

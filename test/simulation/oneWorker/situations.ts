@@ -1,5 +1,6 @@
 /** The commands during which one worker lies, each with the fleet that it finds. */
 
+import { NO_FORWARDERS } from "../stack";
 import { commitOf, type Fleet, LIAR, type Outcome } from "./fleet";
 
 export interface Situation {
@@ -15,10 +16,6 @@ export interface Situation {
 /** These commits have been deployed, and w3 has begun a training. */
 async function inUse(fleet: Fleet, commits = [1, 2]): Promise<void> {
   fleet.stack.settings = {
-    paths: { enabled: true },
-    fleetSecret: "f".repeat(40),
-    busyWorkers: "drain",
-    daemonPaths: ["ai-service"],
     repair: "on",
   };
   for (const number of commits) await fleet.deploy(number);
@@ -109,7 +106,7 @@ export const SITUATIONS: readonly Situation[] = [
   {
     name: "a new token that one voter lacks",
     async prepare(fleet) {
-      fleet.stack.settings = {};
+      fleet.stack.settings = { ...NO_FORWARDERS };
       await fleet.deploy(1);
       fleet.stack.hosts.withoutSsh.add("h3");
       Object.assign(fleet.stack.settings, { clusterToken: "t".repeat(32), requireAuth: true });

@@ -72,8 +72,6 @@ it("hub-2 replaces a lost leader", async () => {
   stack.edit("hub-2", { training_enabled: false });
   stack.settings = {
     source: sourceAt(1),
-    paths: { enabled: true },
-    fleetSecret: "f".repeat(40),
     repair: "on",
     failover: "on",
     standby: "hub-2",

@@ -15,7 +15,6 @@ it("A busy worker switches after its job", async () => {
 
   // 1.
   const a = fleet.pinned;
-  fleet.settings["busyWorkers"] = "drain";
   await fleet.deploy();
   faults.set("w1", "training").set("w2", "training");
 

@@ -43,7 +43,6 @@ it("restarts the voters, the leader last, if only a worker trains", async () => 
 it("switches a busy worker straight to the later of two commits", async () => {
   const fleet = new ReleasingFleet();
   const a = fleet.pinned;
-  fleet.settings["busyWorkers"] = "drain";
   await fleet.deploy();
   fleet.hosts.faults.set("w2", "training");
   fleet.commit("good");

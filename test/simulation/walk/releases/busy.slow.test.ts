@@ -31,7 +31,6 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
   beforeEach(async () => {
     simulateDate();
     fleet = new ReleasingFleet();
-    fleet.settings["busyWorkers"] = "drain";
     await fleet.deploy();
     fleet.hosts.faults.set("w1", "training").set("w2", "evaluation");
     fleet.commit("good");
@@ -273,7 +272,7 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
   });
 
   it("behaves as before without the setting", async () => {
-    delete fleet.settings["busyWorkers"];
+    fleet.settings["busyWorkers"] = "defer";
     await fleet.deploy();
     expect(fleet.hosts.calls.join()).not.toContain("pending");
     expect(afterJobs()).toEqual(["w1"]);

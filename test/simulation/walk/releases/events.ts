@@ -28,7 +28,7 @@ function jobEvents(fleet: ReleasingFleet, workers: readonly string[]): Weighted<
   const each = (names: readonly string[], words: string, happen: (name: string) => unknown) =>
     names.map((name) => change(`${name} ${words}`, () => happen(name)));
   const busy = workers.filter((name) => fleet.hasJob(name));
-  const other = fleet.settings["busyWorkers"] === "drain" ? "defer" : "drain";
+  const other = fleet.settings["busyWorkers"] === "defer" ? "drain" : "defer";
   // The switch and its drain are on the disk. The agent's first look finds no daemon, and the job is lost.
   const reboot = (name: string): void => {
     faults.set(name, "stopped");

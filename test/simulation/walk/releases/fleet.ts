@@ -50,7 +50,6 @@ export class ReleasingFleet extends SimulatedStack {
 
   constructor(workers = ["w1", "w2", "w3"]) {
     super([...VOTERS, ...workers], VOTERS);
-    this.settings = { paths: { enabled: true }, fleetSecret: "f".repeat(40) };
     this.hosts.crashes = ({ launch: { environment } }) =>
       "BAD" in environment ||
       this.qualities.get(environment["RINGRIFT_BUILD_VERSION"] ?? "") === "crashing";

@@ -24,7 +24,7 @@ export class Unwatched {
     const hasFailed = activations.some(({ outcome }) => outcome === "rolled-back");
     // An attempt that no host has taken replaces no earlier wish.
     const isTaken = activations.some(({ outcome, from }) => outcome === "ok" && from !== undefined);
-    const isOn = fleet.settings["busyWorkers"] === "drain";
+    const isOn = fleet.settings["busyWorkers"] !== "defer";
     for (const name of fleet.workers) {
       if ((limit ?? name) !== name || !fleet.isReachable(name)) continue;
       const isKept = lines.join().includes("keeps its pending switch");

@@ -213,7 +213,6 @@ describe("a fleet", () => {
       const parent = fleet.pinned;
       fleet.hosts.sameCode.set(fleet.commit(fleet.qualities.get(parent) ?? "good"), parent);
     }
-    beforeEach(() => void (fleet.settings["daemonPaths"] = ["ai-service"]));
 
     it("restarts only the host that runs other code, and defers no training", async () => {
       fleet.hosts.faults.set("w1", "off");
@@ -263,7 +262,6 @@ describe("a fleet", () => {
     ["w5", "the same run"],
   ])("stops waiting for the job on %s after the rollback of %s", async (busy, shippedBy) => {
     const { hosts } = fleet;
-    fleet.settings["busyWorkers"] = "drain";
     await fleet.deploy();
     const commit = fleet.commit("good");
     hosts.faults.set(busy, "training");
@@ -295,8 +293,6 @@ describe("a fleet", () => {
     const recordsOf = (name: string) => fleet.hosts.host(name).releases;
 
     beforeEach(async () => {
-      fleet.settings["busyWorkers"] = "drain";
-      fleet.settings["daemonPaths"] = ["ai-service"];
       commits = [fleet.pinned, fleet.commit("good")];
       await fleet.deploy();
     });

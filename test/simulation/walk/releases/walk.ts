@@ -88,7 +88,6 @@ const search = new Search({
   commands,
   async walk(choose) {
     const fleet = new ReleasingFleet();
-    fleet.settings["busyWorkers"] = "drain";
     await fleet.deploy();
     jest.setSystemTime(Date.now() + 600_000);
     const walk = new Walk(fleet);

@@ -1,13 +1,13 @@
 /** The team's fleet: a Mac that leads, two more voters, and workers with a queue that is nearly always full. */
 
 import { daemonCodeOf } from "../../../../../components/host/facts/daemonCode";
+import { DAEMON_PATHS } from "../../../../../components/ringrift/daemon";
 import { type SimulatedHost } from "../../../../../lab/simulation/host";
 import { type Quality, ReleasingFleet } from "../fleet";
 import { Commits } from "./commits";
 import { addMac, MAC, MAC_ENTRY } from "./mac";
 
 export const MINUTE = 60_000;
-const DAEMON_PATHS = ["ai-service"];
 /** The hosts look at their switches at this interval, which is shorter than a drain's lease. */
 export const LOOK_MINUTES = 5;
 /** While a command waits, a training ends after every so many of its pauses. */
@@ -46,7 +46,6 @@ export class TeamFleet extends ReleasingFleet {
     for (const name of this.voters.slice(3)) delete this.entries[name];
     this.voters = this.voters.slice(0, 3);
     this.edit(MAC, MAC_ENTRY);
-    Object.assign(this.settings, { busyWorkers: "drain", daemonPaths: DAEMON_PATHS });
     this.commits.add(this.pinned, true);
     const { hosts } = this;
     const probe = hosts.probe.bind(hosts);

@@ -59,7 +59,7 @@ export class Project {
   set pin({ commit, step }: Version) {
     const settings = {
       ...this.fleet.settings,
-      fleetSecret: { secure: "unread" },
+      identitySecret: { secure: "unread" },
       source: { repository: "file:///repo", commit },
       env: { STEP: step },
     };
