@@ -7,6 +7,7 @@ import { remediesFor, titleOf } from "./exceptions";
 import { bootLab, restoreHosts, waitForStatus, watchingDaemons } from "./hosts";
 import { projectsOf, versions } from "./releases";
 import { expectAsReleased } from "./today";
+import { takeUpgradeSteps } from "./upgradeSteps";
 import { type OnLab, Workspace } from "./workspace";
 
 // CI tries the hosts of the newest release. projects.slow.test.ts opens the stacks of all releases.
@@ -28,6 +29,7 @@ onLab("the hosts of a release", () => {
       workspace = new Workspace(project, projectRoot(), onLab);
       await Promise.all([workspace.restore(), restoreHosts(onLab.lab, project)]);
       await waitForStatus(workspace, project);
+      await takeUpgradeSteps(project, workspace);
     });
     afterAll(() => workspace.remove());
 

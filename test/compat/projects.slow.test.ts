@@ -7,6 +7,7 @@ import { projectRoot } from "../../components/shared/projectRoot";
 import { cheapEngine } from "../e2e/cheapRuns";
 import { digestOf, projectsOf, recordOf, versions } from "./releases";
 import { expectAsReleased } from "./today";
+import { takeUpgradeSteps } from "./upgradeSteps";
 import { Workspace } from "./workspace";
 
 // The scripts of a project open copies of one stack, so they can share its key.
@@ -23,6 +24,9 @@ describe.each(versions().flatMap(projectsOf))("$id", (project) => {
     const workspace = new Workspace(project, projectRoot());
     try {
       await workspace.restore();
+      // A command that makes no run has to work before the steps.
+      if (/\b(fleet|pulumi) (up|preview)\b/.test(script.run))
+        await takeUpgradeSteps(project, workspace, cheapEngine(keys));
       expectAsReleased(project, script, await workspace.run(script, cheapEngine(keys)));
     } finally {
       workspace.remove();
