@@ -7,7 +7,7 @@
 #   npx fleet trust --all
 #   pulumi preview
 #   pulumi up --suppress-outputs
-# Until the stack is created, `fleet init` adds the daemon's commit and the recommended settings to this file.
+# Until the stack is created, `fleet init` adds the daemon's commit and the training loop to this file.
 # Rented containers need --tailnet, or --zone with --account. If your daemons run already, see docs/start/takeover.md.
 config:
   # Joins every host to your tailnet, each with an auth key of its own (docs/network/tailnet.md).
@@ -23,7 +23,7 @@ config:
   #   accountId: 0123456789abcdef0123456789abcdef
   #   zone: example.com
 
-  # Runs RingRift's training loop on the leader, and copies games and models between hosts.
+  # Runs RingRift's training loop on the leader.
   # p2p:ringrift: true
 
   p2p:inventory: distributed_hosts.yaml
