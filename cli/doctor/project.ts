@@ -5,6 +5,7 @@ import { basename, isAbsolute, join } from "node:path";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { outsideConfigOf } from "../../components/fleet/settings/outsideConfig";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
+import { NO_IDENTITY_SECRET } from "../../components/fleet/settings/identitySecret";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
 import { MACHINE_TYPES, programPinnedBy } from "../../components/host/pinnedPrograms";
 import { loginsInClear } from "../../components/host/urlCredentials";
@@ -88,6 +89,15 @@ export function checkSettings(stack: string): SettingsChecks {
       ...checkPins(values, mistakes, stack),
       ...orElse(
         [
+          ...(settings.lacksIdentitySecret && settings.state === "present"
+            ? [
+                failed(
+                  "secrets",
+                  NO_IDENTITY_SECRET,
+                  `npx fleet secrets --stack ${settings.shard?.voters ?? stack}`,
+                ),
+              ]
+            : []),
           ...missing.map((text) => missingSecret(text, values, stack)),
           ...inClear.map(secretInClear),
         ],

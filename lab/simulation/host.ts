@@ -43,7 +43,7 @@ export type Fault =
   | "local work"
   /** Its GPU is busy, also after a restart, so it asks for no work. */
   | "busy"
-  /** Its daemon evaluates a model, which shows only with `p2p:busyWorkers: drain`. */
+  /** Its daemon evaluates a model, which shows only behind a forwarder. */
   | "evaluation"
   | "full disk";
 
@@ -164,7 +164,7 @@ export class SimulatedHost {
 
   get jobs(): RunningJob[] {
     if (this.fault === "training") return [TRAINING];
-    return this.fault === "evaluation" && this.tracksJobs ? [EVALUATION] : [];
+    return this.fault === "evaluation" && this.text(SETTINGS) ? [EVALUATION] : [];
   }
 
   get tracksJobs(): boolean {

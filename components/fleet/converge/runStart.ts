@@ -31,7 +31,8 @@ export async function beginRun(
   };
   if (baseConfig.lacksIdentitySecret && baseConfig.state === "present") {
     const stack = baseConfig.fromVoters?.stack ?? pulumi.getStack();
-    throw new ConfigError(missingIdentitySecret(stack, hasCertificates(previous)));
+    const argument = baseConfig.scope.prefix ? "\nPass it to new Fleet as identitySecret." : "";
+    throw new ConfigError(missingIdentitySecret(stack, hasCertificates(previous)) + argument);
   }
   const failover = previous.leader?.failover;
   const { text, inventory, plan: wanted } = withFailover(planned, baseConfig, failover);

@@ -1,6 +1,6 @@
 /**
  * The leader's queue refuses hosts that were added after its daemon started. This decides whether the run restarts the
- * leader for them, which it does with `p2p:onboarding: automatic` or on a Mac. Pure.
+ * leader for them, which it does unless `p2p:onboarding` is `manual`, and on a Mac in any case. Pure.
  * Example: a run adds gpu-9, and restarts the leader last. If the leader is outside `--limit`, the recap says that
  * gpu-9 gets no training, and a later run restarts it.
  * Rules: components/fleet/leader/README.md
@@ -22,12 +22,14 @@ export interface QueueRestart {
   readonly unknown: UnknownHosts;
   /** The unknown hosts that ask for work after this run. */
   readonly asking: readonly string[];
+  /** True if no run restarts the leader for them. @default false */
+  readonly isManual?: boolean;
 }
 
 export function planQueueRestart(tasks: readonly Task[], start: RunStart): QueueRestart {
   const { config, plan, shardPlan, previous, now } = start;
   const leader = tasks.find(({ name }) => name === plan.coordinator);
-  if (!restartsForNewHosts(config, plan) || leader?.activate.spec.state !== "present")
+  if (config.inventoryCopy === "none" || leader?.activate.spec.state !== "present")
     return { tasks, unknown: {}, asking: [] };
   // Without an earlier run, nothing shows which hosts are new.
   const isFirst = Object.keys(previous.hosts).length === 0;
@@ -43,6 +45,7 @@ export function planQueueRestart(tasks: readonly Task[], start: RunStart): Queue
     const task = tasks.find((one) => one.name === name);
     return task ? willRun(task) : leader.facts?.refusedWork.includes(name);
   });
+  if (!restartsForNewHosts(config, plan)) return { tasks, unknown, asking, isManual: true };
   const mayRestart =
     matchesLimit(leader.name, config.limit) &&
     [leader.prepare, leader.activate].every(({ decision }) => decision.kind !== "waiting");
@@ -90,7 +93,7 @@ export interface QueueEnd {
 }
 
 export function endQueueRestart(
-  { unknown, asking }: QueueRestart,
+  { unknown, asking, isManual }: QueueRestart,
   leader: string | null,
   end: Pick<RunEnd, "tasks" | "results" | "members">,
   isPreview: boolean,
@@ -108,15 +111,15 @@ export function endQueueRestart(
     task.prepare.decision.kind === "in-order" ||
     (result?.prepare.kind === "verdict" && result.prepare.verdict.ok);
   const text = `the leader ${task.name} gives no training to ${hosts} until a later up restarts it`;
-  const refused = (task.facts?.refusedWork ?? []).filter(
-    (name) => end.tasks.has(name) || end.members?.has(name),
-  );
-  const byHand = `the leader ${task.name} gives no training to ${hostList(refused, SHOWN_HOSTS)} until it restarts`;
-  const notices = asking.length > 0 ? [text] : refused.length > 0 ? [byHand] : [];
+  const isOurs = (name: string) => end.tasks.has(name) || end.members?.has(name);
+  const isLeftToRun = asking.length > 0 && !isManual;
+  const idle = [...new Set([...asking, ...(task.facts?.refusedWork ?? [])])].filter(isOurs);
+  const byHand = `the leader ${task.name} gives no training to ${hostList(idle, SHOWN_HOSTS)} until it restarts`;
+  const notices = isLeftToRun ? [text] : idle.length > 0 ? [byHand] : [];
   return {
     unknown: hasInventoryCopy && task.facts ? inCopySince(unknown, task.facts) : unknown,
     notices,
     ...(notices.length > 0 ? { isRefusing: true } : {}),
-    ...(asking.length === 0 && refused.length > 0 && { toRestart: task.name }),
+    ...(!isLeftToRun && idle.length > 0 && { toRestart: task.name }),
   };
 }

@@ -2,6 +2,9 @@
 
 import { type FleetSettings } from "./fleetSettings";
 
+export const NO_IDENTITY_SECRET =
+  "p2p:identitySecret is not set, and the forwarders need it for each node's certificate";
+
 /**
  * Returns the error for such a stack.
  * @param stack the stack that has to keep the secret
@@ -15,7 +18,7 @@ export function missingIdentitySecret(stack: string, hadCertificates: boolean): 
       "Nodes lose contact during that run. Start scripts have to be printed again, and self-managed nodes installed again.",
     ].join("\n");
   return [
-    `p2p:identitySecret is not set. The forwarders need it for each node's certificate. Make it with: npx fleet secrets --stack ${stack}`,
+    `${NO_IDENTITY_SECRET}. Make it with: npx fleet secrets --stack ${stack}`,
     "Daemons that run without a forwarder then restart once. To do without forwarders, as during a takeover, set p2p:paths.enabled to false.",
   ].join("\n");
 }

@@ -28,7 +28,7 @@ export const leaderState = z.object({
   pending: z.array(formerLeader).describe("Former leaders that may still have the flag."),
   /** It stays until the next move, so that it can be stored on a host. */
   movedFrom: z.array(formerLeader).describe("`pending` at the start of the last move."),
-  /** The leader's queue refuses these hosts until it restarts; only with `p2p:onboarding: automatic`. */
+  /** The leader's queue refuses these hosts until it restarts. */
   unknownHosts: byName(number.nullable())
     .optional()
     .describe("When the leader's inventory got each new host, in Unix seconds; null if not yet."),

@@ -29,6 +29,7 @@ export type RunningJob = z.infer<typeof job>;
 
 interface JobFacts {
   readonly runningJobs?: readonly RunningJob[];
+  readonly tracksJobs?: boolean;
   readonly leftClaims?: z.infer<typeof leftClaimsFact>;
 }
 
@@ -44,8 +45,9 @@ export function trainingOf(facts: JobFacts | undefined): RunningJob[] {
   return interruptedJobs(facts).filter(({ kind }) => kind === "training");
 }
 
-/** Returns the evaluations that run. Only hosts with `p2p:busyWorkers: drain` report them. */
+/** Returns the evaluations that a restart may wait for. With `p2p:busyWorkers: defer` it ends them, like selfplay. */
 export function evaluationsOf(facts: JobFacts | undefined): RunningJob[] {
+  if (facts?.tracksJobs === false) return [];
   return interruptedJobs(facts).filter(({ kind }) => kind === "evaluation");
 }
 

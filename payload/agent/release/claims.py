@@ -39,9 +39,14 @@ def are_tracked() -> bool:
         return False
 
 
-def read() -> list[Claim]:
+def recorded() -> list[Claim]:
     """Returns the open claims, the oldest first."""
-    return list(forwarder_status.summary().get("claims", [])) if are_tracked() else []
+    return list(forwarder_status.summary().get("claims", []))
+
+
+def read() -> list[Claim]:
+    """Returns the open claims, unless `p2p:busyWorkers: defer` says that nothing waits for them."""
+    return recorded() if are_tracked() else []
 
 
 def in_progress(claims: list[Claim], daemon_start: float) -> Claim | None:

@@ -180,11 +180,14 @@ def find_daemon() -> tuple[float, int] | None:
     return min((one for one in starts if one[0] is not None), default=None)
 
 
+def claim_in_progress(open_claims: list[claims.Claim]) -> claims.Claim | None:
+    daemon = find_daemon() if open_claims else None
+    return claims.in_progress(open_claims, daemon[0]) if daemon else None
+
+
 def claimed_job() -> claims.Claim | None:
     """Returns the evaluation that runs, or a training that is still fetching or uploading files."""
-    open_claims = claims.read()
-    daemon = find_daemon() if open_claims else None
-    claim = claims.in_progress(open_claims, daemon[0]) if daemon else None
+    claim = claim_in_progress(claims.read())
     if claim is None or claim["kind"] == "evaluation":
         return claim
     is_new = time.time() - claim["beganAt"] < claims.FETCH_SECONDS
@@ -205,7 +208,7 @@ def as_job(claim: claims.Claim) -> Job:
 
 def with_evaluation() -> list[Job]:
     """Lists all jobs of this host, for status, `fleet why`, the metrics and the rollout."""
-    claim = claimed_job()
+    claim = claim_in_progress(claims.recorded())
     evaluations = [as_job(claim)] if claim and claim["kind"] == "evaluation" else []
     return [*evaluations, *fact()][:MAX_JOBS]
 

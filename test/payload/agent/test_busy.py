@@ -53,6 +53,12 @@ class Worker(Host):
 
 
 class ClaimedJobs(Worker):
+    def test_an_evaluation_is_reported_but_defers_nothing_if_jobs_are_not_tracked(self):
+        self.patch(claims, "are_tracked", lambda: False)
+        self.claims = [claim("e")]
+        self.assertEqual([job["program"] for job in running_jobs.with_evaluation()], ["e"])
+        self.assertTrue(self.may_restart(keepsClaims=True))
+
     def test_an_evaluation_defers_only_on_request_and_leaves_the_host_drained(self):
         self.claims = [claim("e")]
         self.assertEqual([job["kind"] for job in running_jobs.with_evaluation()], ["evaluation"])

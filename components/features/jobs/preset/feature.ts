@@ -8,6 +8,7 @@ import { commandLine } from "../../../fleet/next/commandLine";
 import { type Feature, type FeatureRun } from "../../../fleet/run/hooks";
 import { type HostPart } from "../../../host/spec";
 import { LOOP_NAME } from "../../../ringrift/loop";
+import { describeLongTrainings } from "./longTrainings";
 import { type SecondLoop, secondLoop, suppliesLoop } from "./secondLoop";
 
 const SECOND_LOOP = condition({
@@ -24,8 +25,10 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
   // The other stacks of a divided fleet do not have these settings in their files.
   const lacks = config.fromVoters ? undefined : config.presetLacks;
   let second: SecondLoop | undefined;
+  let tooLong: string | undefined;
   return Promise.resolve({
     revise(seen) {
+      tooLong = describeLongTrainings(config, seen);
       second = suppliesLoop(config.presetOrigins) ? secondLoop(seen) : undefined;
       return second?.isHeld === true;
     },
@@ -37,7 +40,9 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
     notices: (): Notice[] => [
       ...(second ? [{ ...notice(SECOND_LOOP, second.reason), short: second.fact }] : []),
       ...(second?.ending ? [endingStep(second.ending)] : []),
-      ...(lacks === undefined ? [] : [{ light: "green", reason: lacks } as const]),
+      ...[lacks, tooLong].flatMap((reason): Notice[] =>
+        reason ? [{ light: "green", reason }] : [],
+      ),
     ],
   });
 };
