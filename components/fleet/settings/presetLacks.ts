@@ -21,10 +21,15 @@ export function presetLacks(
   if (written.length === 0 && loop === undefined) return undefined;
   // A written list replaces the default's, so it stays behind even with the preset.
   const patterns = written.flatMap((name) => lackingPatterns(name, rules[name], preset !== null));
-  const lacks = [...patterns, ...(preset ? [] : lackingEntries(own, loop))];
+  const ofLoop = loop === undefined || preset?.loop ? [] : lackingInLoop(own, loop);
+  const delivery =
+    loop === undefined ? [] : ["the delivery of the loop's evaluations to the daemon"];
+  const lacks = preset
+    ? [...patterns, ...ofLoop]
+    : [...patterns, ...lackingEntries(own), ...ofLoop, ...delivery];
   if (lacks.length === 0) return undefined;
   const setting = loop === undefined ? "{loop: false}" : "true";
-  const first = preset ? "" : `set p2p:ringrift to ${setting}, and `;
+  const first = preset && ofLoop.length === 0 ? "" : `set p2p:ringrift to ${setting}, and `;
   return `compared with RingRift's defaults, the written entries lack ${lacks.join(", ")}: ${first}delete the keys that you have not changed (${PAGE})`;
 }
 
@@ -37,22 +42,19 @@ function lackingPatterns(name: string, rule: unknown, hasPreset: boolean): strin
   });
 }
 
-function lackingEntries(
-  { env, services, copies }: PresetEntries,
-  loop: string | undefined,
-): string[] {
+function lackingEntries({ env, copies }: PresetEntries): string[] {
   const variables = missingFrom(namesIn(env), Object.keys(RINGRIFT_ENV));
   const rules = missingFrom(namesIn(copies), Object.keys(RINGRIFT_COPIES));
-  const common = [...named("rule", rules), ...named("variable", variables)];
-  if (loop === undefined) return common;
+  return [...named("rule", rules), ...named("variable", variables)];
+}
+
+function lackingInLoop({ env, services }: PresetEntries, loop: string): string[] {
   const entry = asMapping(asMapping(services)[loop]);
   const defaults = RINGRIFT_SERVICES[LOOP_NAME];
   const set = [...namesIn(env), ...namesIn(entry["env"])];
   return [
-    ...common,
     ...named("loop's variable", missingFrom(set, Object.keys(defaults.env))),
     ...named("loop's port", missingFrom(asTexts(entry["ports"]), asTexts(defaults.ports))),
-    "the delivery of the loop's evaluations to the daemon",
   ];
 }
 

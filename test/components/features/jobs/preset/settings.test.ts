@@ -19,8 +19,8 @@ const on = (own: object = {}) => settingsOf({ ringrift: true, ...own });
 
 describe("p2p:ringrift", () => {
   it.each([
-    [undefined, null],
-    ["", null],
+    [undefined, { loop: false, evaluations: true }],
+    ["", { loop: false, evaluations: true }],
     [false, null],
     ["off", null],
     [true, { loop: true, evaluations: true }],
@@ -141,17 +141,27 @@ describe("the line about written entries", () => {
   const older = { ...RINGRIFT_COPIES, games: { ...games, exclude: games.exclude.slice(1) } };
   const exclusion = `the exclusion ${games.exclude[0]} in games`;
 
-  it("names what they lack, and how to get it", () => {
-    expect(lacks({ ...WRITTEN, copies: older })).toContain(
+  const OFF = { paths: { enabled: false } };
+
+  it("names what a written loop lacks beside the default", () => {
+    expect(lacks({ services: { a: { command: LOOP.command, hosts: "leader" } } })).toMatch(
+      /lack the loop's variables .*, the loop's port 8790.*: set p2p:ringrift to true/,
+    );
+  });
+
+  it("names what they lack without forwarders, and how to get it", () => {
+    expect(lacks({ ...OFF, ...WRITTEN, copies: older })).toContain(
       `lack ${exclusion}, the delivery of the loop's evaluations to the daemon: set p2p:ringrift to true, and delete`,
     );
-    expect(lacks({ services: { a: { command: LOOP.command, hosts: "leader" } } })).toMatch(
+    expect(lacks({ ...OFF, services: { a: { command: LOOP.command, hosts: "leader" } } })).toMatch(
       /the rules .*, the variable RINGRIFT_QUEUE.*, the loop's variables .*, the loop's port 8790/,
     );
   });
 
   it("recommends no loop to a stack that has none", () => {
-    expect(lacks({ copies: RINGRIFT_COPIES })).toContain("set p2p:ringrift to {loop: false}");
+    expect(lacks({ ...OFF, copies: RINGRIFT_COPIES })).toContain(
+      "set p2p:ringrift to {loop: false}",
+    );
   });
 
   it("stays while a written list hides a default", () => {
@@ -171,7 +181,11 @@ describe("the line about written entries", () => {
 });
 
 describe("fleet plan", () => {
-  const settings = on({ copies: { games: { interval: 5 } }, env: { U: "http://a:planted@h/" } });
+  const settings = on({
+    paths: { enabled: false },
+    copies: { games: { interval: 5 } },
+    env: { U: "http://a:planted@h/" },
+  });
 
   it("tells defaults from own values, and shows no login", () => {
     const text = renderPreset(settings, 200);
