@@ -29,7 +29,8 @@ let env: NodeJS.ProcessEnv;
 const run = (...args: string[]) => fleet(args, "", clone, env);
 const read = (project = clone) => readFileSync(join(project, "Pulumi.prod.yaml"), "utf8");
 const write = (text: string) => writeFileSync(join(clone, "Pulumi.prod.yaml"), text);
-const settings = (project = clone) => (parse(read(project)) as { config: object }).config;
+const settings = (project = clone) =>
+  (parse(read(project)) as { config: Record<string, unknown> }).config;
 
 beforeAll(async () => void (cli = await ensurePulumi(silent)), 900_000);
 beforeEach(() => {
@@ -59,7 +60,7 @@ it("names commands in its header that exist", () => {
 
 it.each([
   [["--no-takeover"], true],
-  [[], { loop: false }],
+  [[], undefined],
 ])("gets the settings of a new project from init %j", async (words, ringrift) => {
   const own = join(folder, "own");
   cpSync(join(clone, "distributed_hosts.yaml"), join(own, "distributed_hosts.yaml"));
@@ -67,8 +68,9 @@ it.each([
   const { code, stdout } = await run("init", "--json", ...SOURCE, ...words);
   expect(code).toBe(0);
   expect(settings()).toEqual(settings(own));
-  expect(settings()).toMatchObject({ "p2p:ringrift": ringrift, "p2p:busyWorkers": "drain" });
-  expect(read()).not.toContain("# p2p:ringrift");
+  expect(settings()).toHaveProperty("p2p:source");
+  expect(settings()["p2p:ringrift"]).toBe(ringrift);
+  expect(read().includes("# p2p:ringrift")).toBe(ringrift === undefined);
   expect(JSON.parse(stdout)).toMatchObject({
     written: [
       "Pulumi.prod.yaml",
@@ -84,7 +86,7 @@ it.each([
 it("keeps the user's settings and comments, and takes no option twice", async () => {
   write(`${SHIPPED}  # We restart them ourselves.\n  p2p:busyWorkers: defer\n`);
   expect((await run("init", ...SOURCE)).code).toBe(0);
-  expect(settings()).toMatchObject({ "p2p:busyWorkers": "defer", "p2p:observer": true });
+  expect(settings()).toMatchObject({ "p2p:busyWorkers": "defer", "p2p:source": {} });
   expect(read()).toContain("# We restart them ourselves.");
   const before = read();
   expect((await run("init", ...SOURCE)).stderr).toContain("set p2p:source there");

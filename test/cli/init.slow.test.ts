@@ -119,11 +119,6 @@ describe("fleet init", () => {
     expect(config).toEqual({
       "p2p:inventory": "distributed_hosts.yaml",
       "p2p:ringrift": true,
-      "p2p:onboarding": "automatic",
-      "p2p:voterRestarts": "groups",
-      "p2p:busyWorkers": "drain",
-      "p2p:observer": true,
-      "p2p:daemonPaths": ["ai-service", "!ai-service/docs", "!ai-service/tests"],
     });
     const plan = await fleet(["plan", "--json"], "", folder);
     expect(JSON.parse(plan.stdout)).toMatchObject({ ringrift: { loop: true, evaluations: true } });
@@ -132,9 +127,9 @@ describe("fleet init", () => {
 
   it("starts no loop beside a fleet whose inventory is there already", async () => {
     writeFileSync(join(folder, "distributed_hosts.yaml"), "hosts: {}\n");
-    expect((await init()).stdout).toContain("The training loop is off (loop: false)");
-    expect(parse(read("Pulumi.prod.yaml"))).toMatchObject({
-      config: { "p2p:ringrift": { loop: false } },
+    expect((await init()).stdout).toContain("The training loop is off");
+    expect(parse(read("Pulumi.prod.yaml")).config).toEqual({
+      "p2p:inventory": "distributed_hosts.yaml",
     });
   });
 
@@ -150,7 +145,7 @@ describe("fleet init", () => {
     const before = read("Pulumi.prod.yaml");
     expect((await init("--takeover")).stdout).toMatch(/npx fleet preview\n$/);
     expect(read("Pulumi.prod.yaml")).toBe(
-      `${before}  p2p:takeover: true\n  p2p:inventoryCopy: whole\n  p2p:paths:\n    enabled: false\n`,
+      `${before}  p2p:takeover: true\n  p2p:inventoryCopy: whole\n  p2p:paths:\n    enabled: false\n  p2p:ringrift:\n    loop: false\n`,
     );
   });
 

@@ -12,8 +12,10 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { parse } from "yaml";
 import { missingCredentials } from "../../cli/secrets/credentials";
 import { needsOf } from "../../cli/secrets/needs";
+import { FLEET_TYPE, packRecord } from "../../components/fleet/common/record";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
@@ -25,25 +27,15 @@ describe("the secrets that a stack needs", () => {
   const pin = { version: "2.12.1", sha256: { x86_64: "a".repeat(64) } };
   const nats = JSON.stringify({ kind: "nats", nats: pin });
   it.each([
-    ["a new stack", {}, true, ["identitySecret"], true],
-    ["a new stack with the relay", { relay: "on" }, true, ["identitySecret"], false],
-    ["a new stack without forwarders", { paths: '{"enabled":false}' }, true, [], false],
-    ["a new stack without identities", { identity: "off" }, true, [], false],
-    ["a new stack with the shared secret", { fleetSecret: "[secret]" }, true, [], false],
-    ["an interrupted first call", { identitySecret: "[secret]" }, true, [], true],
-    ["a stack without the voters", { shard: '{"voters":"main"}' }, true, [], false],
-    ["a running fleet", {}, false, [], false],
-    [
-      "one that turns on forwarders",
-      { paths: '{"enabled":true}' },
-      false,
-      ["identitySecret"],
-      false,
-    ],
-    ["one that requires identities", { identity: "required" }, false, ["identitySecret"], false],
-    ["one that adds brokers", { relay: nats }, false, ["identitySecret", "relaySecret"], false],
-  ])("%s", (_, values, isNew, create, turnsOnPaths) =>
-    expect(needsOf(new Map(Object.entries(values)), isNew)).toMatchObject({ create, turnsOnPaths }),
+    ["a stack without settings", {}, ["identitySecret"]],
+    ["one with the relay", { relay: "on" }, ["identitySecret"]],
+    ["one without forwarders", { paths: '{"enabled":false}' }, []],
+    ["one that has the secret", { identitySecret: "[secret]" }, []],
+    ["one without the voters", { shard: '{"voters":"main"}' }, []],
+    ["one that requires identities", { identity: "required" }, ["identitySecret"]],
+    ["one with brokers", { relay: nats }, ["identitySecret", "relaySecret"]],
+  ])("%s", (_, values, create) =>
+    expect(needsOf(new Map(Object.entries(values))).create).toEqual(create),
   );
 });
 
@@ -122,6 +114,42 @@ describe("a new project on the real CLI", () => {
     const { stdout } = await fleet(["secrets", "--create-stack", "--json"], "", second, env);
     expect(JSON.parse(stdout)).toMatchObject({ stackCreated: true, created: ["identitySecret"] });
     expect(JSON.parse(pulumi("stack", "ls", "--all", "--json").stdout)).toHaveLength(2);
+  });
+
+  it("gets the secret after runs without it, and is told to restore one that has gone", async () => {
+    const before = read();
+    const hosts = { h1: { state: "healthy", deployed: true } };
+    const identity = { mode: "required", roots: ["a"], serial: 1, digest: "d", nodes: {} };
+    const importRun = (outputs: object): void => {
+      const state = JSON.parse(pulumi("stack", "export").stdout) as { deployment: object };
+      const record = packRecord({
+        version: 1,
+        prefix: "",
+        hasSelfReference: false,
+        outputs: { ...outputs },
+      });
+      const resources = [
+        {
+          urn: `urn:pulumi:prod::${parse(readFileSync(join(folder, "Pulumi.yaml"), "utf8")).name}::${FLEET_TYPE}::fleet`,
+          type: FLEET_TYPE,
+          outputs: record,
+        },
+      ];
+      const copy = join(folder, "state.json");
+      writeFileSync(
+        copy,
+        JSON.stringify({ ...state, deployment: { ...state.deployment, resources } }),
+      );
+      expect(pulumi("stack", "import", "--file", copy).stderr).toBe("");
+    };
+    pulumi("config", "rm", "p2p:identitySecret");
+    importRun({ hosts, identity });
+    const refused = await secrets();
+    expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining("Restore it")]);
+    expect(read()).not.toContain("p2p:identitySecret");
+    importRun({ hosts });
+    expect((await secrets()).stdout).toContain("set     p2p:identitySecret");
+    writeFileSync(file, before);
   });
 
   it("is told of the credentials that its network lacks", async () => {

@@ -2,7 +2,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { renderStackFile } from "../../cli/init/stackFile";
 import { enableNew } from "../../cli/sync/enableNew";
 import { makeKeys, pinOf, startServer } from "../components/ssh/sshServer";
 import { fleet } from "./inProcess";
@@ -57,13 +56,8 @@ describe("fleet sync --write --enable", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("is automatic in a new stack", () => {
-    const text = renderStackFile("prod");
-    expect(parse(text)).toMatchObject({ config: { "p2p:onboarding": "automatic" } });
-  });
-
   it("shows the key without a terminal, and records it when repeated with --yes", async () => {
-    configure("  p2p:onboarding: automatic\n");
+    configure("");
     const first = await sync("-s", "prod");
     expect(first.code).toBe(1);
     expect(first.stdout).toMatch(/^vast-1 +new +ssh-ed25519/m);
@@ -84,8 +78,8 @@ describe("fleet sync --write --enable", () => {
     });
   });
 
-  it("scans no host in a stack without the setting", async () => {
-    configure("");
+  it("scans no host with p2p:onboarding: manual", async () => {
+    configure("  p2p:onboarding: manual\n");
     const { code, stdout, stderr } = await sync("-s", "prod");
     expect(code).toBe(0);
     expect(stdout).not.toContain("ssh-ed25519");

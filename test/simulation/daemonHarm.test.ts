@@ -1,7 +1,7 @@
 /** What runs do about the daemon's clean-up, and about its kills by name. */
 
 import { withoutFatalWords } from "../../components/ringrift/fatalWords";
-import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 
@@ -91,7 +91,11 @@ describe("a word for which the daemon kills", () => {
     ],
     [
       "because a voter's or relay's address",
-      () => stack.edit("h2", { p2p_public_host: "selfplay.example.com" }),
+      () => {
+        // With forwarders, command lines have only loopback addresses.
+        Object.assign(stack.settings, NO_FORWARDERS);
+        stack.edit("h2", { p2p_public_host: "selfplay.example.com" });
+      },
     ],
     [
       "kills our SSH sessions after 15 minutes, because ssh_user",

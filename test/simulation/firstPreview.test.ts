@@ -80,7 +80,7 @@ describe("a fleet with a tailnet", () => {
   it("shows the rules that come and go, and the tags", async () => {
     const screen = await screenOf(tailnet.stack);
     expect(screen).toContain("come (+)\n    - everybody → everybody: all ports\n");
-    expect(screen).toMatch(/^ {4}\+ tag:lambda-nodes, .* → .*: tcp:8770$/m);
+    expect(screen).toMatch(/^ {4}\+ tag:lambda-nodes, .* → .*: tcp:8779$/m);
     expect(screen).toMatch(/^ {2}new tailnet tags: tag:lambda-nodes, /m);
     expect(screen).toContain("h2, h3: joins the tailnet as tag:lambda-nodes, tag:p2p-voters\n");
   });

@@ -21,7 +21,6 @@ it.each([
   ["another run if a voter trains too", ["w1", "h5"], true],
 ])("advises %s", async (_, busy, isAdvised) => {
   const [fleet, file] = [new ReleasingFleet(), join(folder, "recap.json")];
-  fleet.settings["busyWorkers"] = "drain";
   await fleet.deploy();
   const { pinned } = fleet;
   const target = { commit: fleet.commit("good"), name: null };

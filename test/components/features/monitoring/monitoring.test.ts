@@ -29,8 +29,7 @@ let secretKeys: readonly string[] = [];
 
 async function begin(text = HOSTS, changes: Record<string, unknown> = {}, hasPaths = true) {
   const fail = () => undefined;
-  const surroundings = { hasSecret: true, hasNetwork: false };
-  const paths = readPaths({ enabled: hasPaths }, surroundings, fail);
+  const paths = readPaths({ enabled: hasPaths }, fail);
   const monitoring = readMonitoring({ ...SETTINGS, ...changes }, fail);
   const slackWebhook = pulumi.secret(WEBHOOK);
   const origin = { isEncrypted: (name: string) => secretKeys.includes(`p2p:${name}`) };

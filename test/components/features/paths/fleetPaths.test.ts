@@ -21,11 +21,7 @@ async function open(
   previous: Parameters<typeof openPaths>[3] = BARE,
   text = ENTRY,
 ) {
-  const paths = readPaths(
-    { enabled: true },
-    { hasSecret: true, hasNetwork: false },
-    () => undefined,
-  );
+  const paths = readPaths({ enabled: true }, () => undefined);
   const config = {
     paths,
     fleetSecret: pulumi.secret("a fleet secret of some length"),

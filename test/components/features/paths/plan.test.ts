@@ -49,7 +49,7 @@ const deployed = (plan: FleetPlan, name: string): DeployHostPlan => {
   return host;
 };
 const settings = () => {
-  const found = readPaths({ enabled: true }, { hasSecret: true, hasNetwork: false }, (...told) => {
+  const found = readPaths({ enabled: true }, (...told) => {
     throw new Error(JSON.stringify(told));
   });
   if (!found) throw new Error("off");

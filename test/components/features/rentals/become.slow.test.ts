@@ -46,11 +46,7 @@ const inBox = describeUnless(obstacle);
 jest.setTimeout(900_000);
 
 async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
-  const paths = readPaths(
-    { enabled: true },
-    { hasSecret: true, hasNetwork: true },
-    () => undefined,
-  );
+  const paths = readPaths({ enabled: true }, () => undefined);
   const config: FleetConfig = {
     ...readConfig(NO_SETTINGS),
     paths,

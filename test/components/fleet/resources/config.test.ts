@@ -35,14 +35,15 @@ describe("readConfig", () => {
       providerAccess: false,
       limit: [],
       maxParallel: 8,
-      voterRestarts: "serial",
-      busyWorkers: "defer",
-      observer: false,
+      voterRestarts: "groups",
+      busyWorkers: "drain",
+      observer: true,
       allowQuorumLoss: false,
       commandRunner: "program",
       showInputs: false,
-      onboarding: "manual",
-      ringrift: null,
+      onboarding: "automatic",
+      ringrift: { loop: false, evaluations: true },
+      presetOrigins: expect.any(Array) as unknown,
       standby: null,
       repair: null,
       failover: null,
@@ -80,7 +81,8 @@ describe("readConfig", () => {
       relay: null,
       shard: null,
       selfProvisioning: null,
-      paths: null,
+      paths: expect.objectContaining({ inboundPort: 8779 }) as unknown,
+      lacksIdentitySecret: true,
       fleetSecret: undefined,
       identity: null,
       joinAccess: undefined,
@@ -88,27 +90,31 @@ describe("readConfig", () => {
       discordWebhook: undefined,
       receiverSecret: undefined,
       secretEnv: undefined,
-      env: {},
+      env: { RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS: "6" },
       requirements: null,
       watchdogUrl: undefined,
       limits: { memory: null, processes: null },
       services: {},
-      copies: {},
+      copies: expect.objectContaining({ games: expect.anything() as unknown }) as unknown,
       proxy: null,
       noProxy: [],
-      daemonPaths: [],
+      daemonPaths: ["ai-service", "!ai-service/docs", "!ai-service/tests"],
     };
     expect(read({})).toEqual(defaults);
     const empty = { controller: "", limit: "", packageIndex: "", aptMirror: "", firewall: "" };
     const objects = { policy: "{}", source: "{}", cloudflare: "{}", tailnet: "{}" };
     expect(read({ ...empty, ...objects, mirror: "" })).toEqual(defaults);
+    const without = read({ paths: '{"enabled":false}' });
+    expect(without).toMatchObject({ paths: null, onboarding: "manual", ringrift: null });
+    expect([without.env, without.copies]).toEqual([{}, {}]);
   });
 
   it("has every setting in docs/reference/settings.md, and those that the engine checks in Pulumi.yaml", () => {
     const root = join(__dirname, "..", "..", "..", "..");
     const page = readFileSync(join(root, "docs", "reference", "settings.md"), "utf8");
     const project = readFileSync(join(root, "Pulumi.yaml"), "utf8");
-    const settings = Object.keys(read({}));
+    // Without forwarders, the settings have no keys that are derived from others.
+    const settings = Object.keys(read({ paths: '{"enabled":false}' }));
     expect(settings.filter((key) => !page.includes(`\n| \`${key}\``))).toEqual([]);
     // Secrets are strings and have no default.
     const unchecked = settings.filter((key) => !project.includes(`\n  ${key}:\n`));

@@ -5,7 +5,6 @@ import {
   activePaths,
   paths,
   type PathsSettings,
-  type PathsConditions,
 } from "../../../../components/fleet/settings/features/paths";
 import { relay } from "../../../../components/fleet/settings/features/relay";
 import { tailnet } from "../../../../components/fleet/settings/features/tailnet";
@@ -28,11 +27,7 @@ export const readTailnet = (raw: unknown, fail: Fail) =>
 export const readMonitoring = (raw: unknown, fail: Fail) =>
   readSetting(monitoring, "monitoring", raw, fail) ?? null;
 
-export function readPaths(
-  raw: unknown,
-  surroundings: PathsConditions,
-  fail: Fail,
-): PathsSettings | null {
+export function readPaths(raw: unknown, fail: Fail): PathsSettings | null {
   const found = readSetting(paths, "paths", raw, fail);
-  return found === undefined ? null : activePaths(found, surroundings, fail);
+  return found === undefined ? null : activePaths(found, fail);
 }
