@@ -17,7 +17,7 @@ import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
 import { median } from "../median";
 import { allRunLatest, publishCommit, useRepository } from "./commits";
 import { fleetDeploy, ours } from "./contenders";
-import { type BenchLab, startLab } from "./hosts";
+import { type BenchLab, spellOutDefaults, startLab } from "./hosts";
 import { type Command, measure, type Measured, settled } from "./measure";
 
 const [HOSTS, VOTERS] = [8, 5];
@@ -61,6 +61,7 @@ async function compare(checkout: string, count: number): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "bench-cpu-"));
   const bench = await startLab(folder, HOSTS, "systemd", VOTERS);
   try {
+    spellOutDefaults(bench);
     await useRepository(bench);
     const rounds: (readonly [Turn, Turn])[] = [];
     for (let round = 0; round <= count; round += 1)

@@ -15,6 +15,8 @@ changes = [
 ]
 changes.append(files.link(name="release", path="/opt/ringrift-p2p/current", target=host.data.release))
 server.shell(name="firewall", commands=["nft list table inet ringrift_p2p >/dev/null 2>&1 || /opt/ringrift-p2p/firewall/apply now"])
+for name in "forwarder", "copier":
+    systemd.service(name=name, service="ringrift-p2p-" + name, running=True, enabled=True)
 
 
 def has_changed() -> bool:

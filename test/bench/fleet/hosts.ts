@@ -3,6 +3,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseDocument, stringify } from "yaml";
+import { DAEMON_PATHS } from "../../../components/ringrift/daemon";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { Lab } from "../../../lab/fleet/lab";
 import { stackConfig } from "../../../lab/fleet/program";
@@ -73,6 +74,21 @@ function configure(lab: Lab): void {
   writeFileSync(join(folder, "Pulumi.lab.yaml"), stackConfig(settings.toString(), lab.inventory));
 }
 
+/** Writes today's defaults into the settings, so that an earlier release runs the same fleet. */
+export function spellOutDefaults({ lab }: BenchLab): void {
+  const file = lab.directory.file("project/Pulumi.lab.yaml");
+  const defaults = {
+    "p2p:paths": { enabled: true },
+    "p2p:ringrift": { loop: false },
+    "p2p:onboarding": "automatic",
+    "p2p:voterRestarts": "groups",
+    "p2p:busyWorkers": "drain",
+    "p2p:observer": true,
+    "p2p:daemonPaths": DAEMON_PATHS,
+  };
+  writeFileSync(file, stackConfig(readFileSync(file, "utf8"), lab.inventory, defaults));
+}
+
 /** Runs something on hosts at once, as root and past SSH. @throws Error when it fails on one */
 export async function onHosts(
   { lab }: BenchLab,
@@ -106,7 +122,8 @@ export async function swapVoter(bench: BenchLab): Promise<void> {
 /** Takes everything of the fleet from every host. */
 export async function wipe(bench: BenchLab): Promise<void> {
   const script = [
-    "systemctl disable -q --now ringrift-p2p-node ringrift-p2p-firewall 2>/dev/null",
+    "systemctl disable -q --now ringrift-p2p-{node,forwarder,copier} 2>/dev/null",
+    "systemctl disable -q --now ringrift-p2p-firewall 2>/dev/null",
     "nft delete table inet ringrift_p2p 2>/dev/null",
     `rm -rf /opt/ringrift-p2p /etc/ringrift /etc/systemd/system/ringrift-p2p-* /root/ringrift/ai-service/config/*.yaml`,
     "systemctl daemon-reload",

@@ -38,7 +38,7 @@ import {
   pyinfra,
 } from "./contenders";
 import { withLatency } from "./distance";
-import { type BenchLab, startLab, swapVoter } from "./hosts";
+import { type BenchLab, spellOutDefaults, startLab, swapVoter } from "./hosts";
 import { measure, type Measured, settled } from "./measure";
 import { reportOf } from "./report";
 import { OURS, type Result } from "./result";
@@ -150,6 +150,7 @@ async function compare(
   say(`${count} hosts: booting them`);
   const bench = await startLab(folder, count, containers ? "bare" : "systemd");
   try {
+    if (against !== undefined) spellOutDefaults(bench);
     const own = ours(bench, cli);
     // Containers wait for their daemons longer than they work.
     const flags = containers ? ["--parallel", "32"] : [];

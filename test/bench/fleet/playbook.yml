@@ -18,7 +18,7 @@
         path: "{{ item }}"
         state: directory
         mode: "0755"
-      loop: [/etc/ringrift, /opt/ringrift-p2p/firewall, "/opt/ringrift-p2p/{{ release }}"]
+      loop: "{{ files | map('dirname') | unique }}"
 
     - name: files
       ansible.builtin.copy:
@@ -38,6 +38,13 @@
     - name: firewall
       ansible.builtin.command: sh -c 'nft list table inet ringrift_p2p >/dev/null 2>&1 || /opt/ringrift-p2p/firewall/apply now'
       changed_when: false
+
+    - name: forwarder and copier
+      ansible.builtin.systemd_service:
+        name: ringrift-p2p-{{ item }}
+        enabled: true
+        state: started
+      loop: [forwarder, copier]
 
     # Before the service, so that no daemon starts twice.
     - name: handlers

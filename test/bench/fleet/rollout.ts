@@ -21,7 +21,7 @@ import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
 import { allRunLatest, publishCommit, useRealisticDaemon, useRepository } from "./commits";
 import { type Contender, fleetDeploy, installTools, ours, pyinfra } from "./contenders";
 import { withLatency } from "./distance";
-import { type BenchLab, onHosts, startLab } from "./hosts";
+import { type BenchLab, onHosts, spellOutDefaults, startLab } from "./hosts";
 import { measure, settled } from "./measure";
 import { type Shipped, withRollout } from "./rolloutSection";
 
@@ -85,7 +85,7 @@ async function compare(checkout: string): Promise<void> {
   try {
     await useRepository(bench);
     await useRealisticDaemon(bench);
-    setVoterRestarts(bench, "groups");
+    spellOutDefaults(bench);
     await measure(bench.lab, ours(bench, cli, { checkout }).apply());
     say("the earlier release has installed the fleet");
     await withLatency(bench.lab, SHAPE.latency, async () => {

@@ -19,13 +19,17 @@ export interface Wanted {
 /** Everything that this project wrote on a host and that another tool would have to write. */
 const PLACES = [
   "/etc/ringrift",
-  "/etc/systemd/system/ringrift-p2p-node.service",
-  "/opt/ringrift-p2p/firewall",
+  "/etc/systemd/system/ringrift-p2p-{node,forwarder,copier}.service",
+  "/opt/ringrift-p2p/{firewall,paths,services}",
   "/opt/ringrift-p2p/watchdog.py",
   "/opt/ringrift-p2p/watchdog/settings.json",
   "$(realpath /opt/ringrift-p2p/current)",
   "/root/ringrift/ai-service/config",
 ].join(" ");
+
+/** The agent and the services write these files by themselves. */
+const NOT_RECORDS =
+  "! -name applied.json ! -name started.json ! -name last-switch ! -path '*/paths/state/*'";
 
 /** Each set of voters has its own. */
 function folderOf(bench: BenchLab): string {
@@ -41,7 +45,7 @@ export function wavesOf(bench: BenchLab): (host: string) => Wanted["wave"] {
 /** Copies what this project wrote on each host. */
 export async function copyWanted(bench: BenchLab): Promise<void> {
   const { lab, names } = bench;
-  const list = `find ${PLACES} -type f -size +0 ! -name applied.json -printf '%m %p\\n'`;
+  const list = `find ${PLACES} -type f -size +0 ${NOT_RECORDS} -printf '%m %p\\n'`;
   const [lists, releases, packed] = await Promise.all([
     onHosts(bench, names, list),
     onHosts(bench, names, "readlink /opt/ringrift-p2p/current"),
