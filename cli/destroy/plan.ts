@@ -1,5 +1,6 @@
 /** Works out what `fleet destroy` removes, what it leaves, and which hosts keep it from beginning. Pure. */
 
+import { STILL_NEEDED } from "../../components/fleet/conditions/rolloutHolds";
 import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Recap } from "../../components/fleet/report/report";
@@ -40,10 +41,15 @@ const BOOKKEEPING = /^(pulumi|p2p):|^command:remote:/;
 const RETAINED = /^tailscale:.*:(Acl|DnsConfiguration)$/;
 const RECORD_TYPE = "cloudflare:index/dnsRecord:DnsRecord";
 
+/** Such hosts are no obstacle themselves: they go as soon as the hosts that train have gone. */
+const goesLast = ({ code }: Recap["groups"][number]): boolean => code === STILL_NEEDED.code;
+
 /** Returns the hosts on which our software may be left after a run with `p2p:state: absent`. */
 function obstaclesIn({ groups }: Pick<Recap, "groups">): DestroyObstacle[] {
   return groups
-    .filter(({ kind }) => kind !== "refused" && !IN_ORDER.includes(kind))
+    .filter(
+      (group) => group.kind !== "refused" && !IN_ORDER.includes(group.kind) && !goesLast(group),
+    )
     .map((group) => ({ kind: group.kind, hosts: group.hosts, why: reasonOf(group) }));
 }
 
@@ -90,7 +96,9 @@ export function planDestroy(
     ([{ type }], members) => [type, members.length] as const,
   );
   return {
-    uninstall: groups.flatMap(({ kind, hosts }) => (kind === "planned" ? hosts : [])).sort(),
+    uninstall: groups
+      .flatMap((group) => (group.kind === "planned" || goesLast(group) ? group.hosts : []))
+      .sort(),
     macs,
     resources: Object.fromEntries(counts),
     dnsNames: deleted

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { readRefusal, withShownInputs } from "../../components/features/confirmation/shownInputs";
+import { HANDLES_MACS } from "../../components/fleet/common/destroyGuard";
 import {
   DESTROY_OVERRIDES,
   END_JOBS,
@@ -222,6 +223,7 @@ class Destruction {
   /** Runs `up`, and returns what the hosts and the APIs have left after it. */
   private async uninstallHosts({ plan, clean }: Work) {
     process.stderr.write("Uninstalling the hosts...\n");
+    process.env[HANDLES_MACS] = "true";
     const { code, result } = await up(this.stack, "fleet destroy");
     if (readRefusal()) process.stderr.write("fleet: the fleet has changed since the plan\n");
     if (!result || result.plan) return { isComplete: false, left: plan, hasResult: false };

@@ -1,7 +1,7 @@
 /** Defines the component `new Fleet(name, args, opts)`. Its public types are in bin/program.d.ts. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { FleetResource, RUN_FAILED } from "../fleet/converge/fleetResource";
+import { FleetResource, runFailedText } from "../fleet/converge/fleetResource";
 import { isInline, requireSdkMembers, unknownValue } from "../fleet/resources/sdk";
 import {
   type Arguments,
@@ -40,7 +40,7 @@ export class Fleet extends FleetResource {
     // This rejection is unhandled on purpose: the SDK reports it, lets the program finish, and then fails the run.
     void this.result().then(() => {
       if (hasRunFailed() && !isInline())
-        throw Object.assign(new pulumi.RunError(RUN_FAILED), { stack: undefined });
+        throw Object.assign(new pulumi.RunError(runFailedText()), { stack: undefined });
     });
   }
 

@@ -5,7 +5,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasOtherResources } from "../fleet/common/placement";
-import { type FleetResource, RUN_FAILED } from "../fleet/converge/fleetResource";
+import { type FleetResource, runFailedText } from "../fleet/converge/fleetResource";
 import { childrenOf, isInline, requireSdkMembers } from "../fleet/resources/sdk";
 import { keepHeapSmall } from "../fleet/resources/smallerHeap";
 import { stackSource } from "../fleet/resources/source";
@@ -38,7 +38,7 @@ export async function superviseRun(fleet: FleetResource): Promise<CommonOutputs>
     throw error;
   } finally {
     if (hasRunFailed()) {
-      void pulumi.log.error(RUN_FAILED);
+      void pulumi.log.error(runFailedText());
       process.exitCode = ALREADY_REPORTED;
     }
     limitProviderWait(() => stackHasOnlyFleet(fleet));

@@ -86,7 +86,16 @@ it("starts a daemon by a saved plan, and refuses that plan a second time", async
   ]);
 });
 
-it.each(["refresh", "destroy"])("changes no host in a %s that runs the program", async (verb) => {
-  const result = await stack.pulumi(verb, "--yes", "--skip-preview", "--run-program");
+it("changes no host in a refresh that runs the program", async () => {
+  const result = await stack.pulumi("refresh", "--yes", "--skip-preview", "--run-program");
+  expect([result.code, stack.simulated.calls]).toEqual([0, []]);
+});
+
+it("uninstalls by a saved plan, and then contacts no host in a destroy that runs the program", async () => {
+  const plan = join(stack.folder, "plan.json");
+  stack.config["p2p:state"] = "absent";
+  expect(await stack.pulumi("preview", "--save-plan", plan)).toMatchObject({ code: 0 });
+  await stack.mustUp("--plan", plan);
+  const result = await stack.pulumi("destroy", "--yes", "--skip-preview", "--run-program");
   expect([result.code, stack.simulated.calls]).toEqual([0, []]);
 });

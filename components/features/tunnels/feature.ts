@@ -2,6 +2,7 @@
 
 import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
 import { hasRunFailed } from "../../fleet/resources/stackRun";
+import { isDeferred } from "../../fleet/rollout/resources/waiting";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { isUnattended } from "../../fleet/settings/unattended";
 import { renewalNotices } from "../credentials/renewals/notice";
@@ -52,6 +53,8 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
       remedy: "extend it, or set a new one as cloudflare:apiToken",
     },
   ];
+  const isRemoval = config.state === "absent";
+  const keptIfHeld = () => (isChangeHeld(before) ? () => true : undefined);
   return {
     expiries,
     part: (host) => tunnels.part(host),
@@ -62,12 +65,18 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
         return detail === undefined ? undefined : { code: TUNNEL_REFUSED.code, detail };
       },
     }),
-    publish: (seen) => tunnels.publish(seen, isChangeHeld(before)),
+    // An uninstall knows only after its rollout whether the names are still needed.
+    publish: async (seen) => (isRemoval ? undefined : tunnels.publish(seen, keptIfHeld())),
     missingUrls: () => tunnels.missingUrls(),
     register: async (tasks) => withEntryTurns(await keepWorkingTokens(tasks, tunnels)),
     async finish(end) {
       const revocationOf = await revocationsIn(start, before, end);
       const isRevoked = (node: string): boolean => revocationOf(node) === "now";
+      if (isRemoval) {
+        const seen = new Map([...end.tasks].map(([name, { facts }]) => [name, facts]));
+        const stays = [...end.results.values()].some(isDeferred);
+        await tunnels.publish(seen, stays ? (node) => !isRevoked(node) : keptIfHeld());
+      }
       // A pass of `fleet repair` removes no host, so it keeps every tunnel that is not revoked.
       const isKept = (node: string): boolean => isUnattended() || end.mayStillRun(node);
       await tunnels.close((node) => isKept(node) && !isRevoked(node), isRevoked);

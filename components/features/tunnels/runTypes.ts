@@ -48,9 +48,12 @@ export interface FleetTunnels {
   /**
    * Publishes the DNS names.
    * @param seen facts by host; undefined if a host could not be probed
-   * @param keepsAll no tunnel or name of the last run is removed
+   * @param keeps says which nodes keep their tunnels and names of the last run, although the run does not want them
    */
-  publish(seen: ReadonlyMap<string, Facts | undefined>, keepsAll?: boolean): Promise<void>;
+  publish(
+    seen: ReadonlyMap<string, Facts | undefined>,
+    keeps?: (node: string) => boolean,
+  ): Promise<void>;
   /**
    * Cleans up what only the last run had.
    * @param mayRun whether a connector may still run there

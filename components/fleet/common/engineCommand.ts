@@ -24,6 +24,7 @@ export interface Selection {
 export interface EngineCommand {
   /** True for `refresh` and `destroy`, which run the program with `--run-program`, but create and update nothing. */
   readonly skipsUpdates: boolean;
+  readonly destroys?: true;
   /** True for a preview that makes an update plan, and for an update that has to follow one. */
   readonly usesPlan: boolean;
   /** The engine reads its resources first, and drops deleted ones from the state. */
@@ -40,7 +41,8 @@ export const NO_ENGINE_FOUND =
   "the Pulumi CLI was not found in this machine's list of processes, so this run is taken for a plain update or preview. Do not use --target, --exclude, saved plans or --run-program this way; `npx fleet up` and `npx fleet preview` pass their options on";
 
 const UPDATING = ["up", "update", "preview", "pre", "watch"];
-const NOT_UPDATING = ["refresh", "destroy", "down", "dn"];
+const DESTROYING = ["destroy", "down", "dn"];
+const NOT_UPDATING = ["refresh", ...DESTROYING];
 /** The language host is looked for among this many ancestors: it is the program's parent, unless there is a wrapper. */
 const GENERATIONS = 3;
 
@@ -54,6 +56,10 @@ function verbOf(words: readonly string[]): string | undefined {
 export const isUpCommand = (words: readonly string[]): boolean =>
   ["up", "update"].includes(verbOf(words) ?? "");
 
+/** Returns whether the command is `preview`, after which no update follows. */
+export const isPreviewCommand = (words: readonly string[]): boolean =>
+  ["preview", "pre"].includes(verbOf(words) ?? "");
+
 /**
  * Parses the engine's command line.
  * @param environment the engine's, where `PULUMI_OPTION_*` stands for an option
@@ -64,8 +70,7 @@ export function readEngineCommand(
 ): EngineCommand {
   const given = parseArguments(words);
   const verb = verbOf(words);
-  if (verb !== undefined && NOT_UPDATING.includes(verb))
-    return { skipsUpdates: true, usesPlan: false };
+  if (verb === "refresh") return { skipsUpdates: true, usesPlan: false };
   const variable = (name: string): string => environment[`PULUMI_OPTION_${name}`] ?? "";
   const isOn = (name: string): boolean =>
     hasSwitch(given, name) || /^(true|1)$/.test(variable(name.toUpperCase()));
@@ -80,12 +85,15 @@ export function readEngineCommand(
   const hasPolicies = valuesOf(given, "policy-pack").length > 0 || variable("POLICY_PACK") !== "";
   const printsDiff = isOn("diff") && !isOn("json") && !hasPolicies && !usesPlan;
   const selects = hasVariable || targets.length + excluded.length > 0;
+  const selection = selects && { selection: { targets, excluded, isExact } };
+  if (DESTROYING.includes(verb ?? ""))
+    return { skipsUpdates: true, usesPlan: false, destroys: true, ...selection };
   return {
     skipsUpdates: false,
     usesPlan,
     ...(isOn("refresh") && { refreshes: true }),
     ...(printsDiff && { printsDiff }),
-    ...(selects && { selection: { targets, excluded, isExact } }),
+    ...selection,
   };
 }
 

@@ -56,6 +56,16 @@ export const WAITS_FOR_HOST = condition({
   step: afterOtherHost,
 });
 
+export const STILL_NEEDED = condition({
+  code: "still-needed",
+  light: "yellow",
+  scope: "restart",
+  cause: "deferred",
+  text: "The leader, the voters and the relays stay while another host's uninstall is deferred.",
+  remedy: "run up again when that host's job has ended",
+  step: afterOtherHost,
+});
+
 export const ROLLOUT_STOPPED = condition({
   code: "rollout-stopped",
   light: "policy",

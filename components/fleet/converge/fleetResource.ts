@@ -11,6 +11,7 @@ import {
   STACK_ADVICE,
   whyDowngrade,
 } from "../../shared/version";
+import { DESTROY_REFUSED, hasGuard, sparesAll } from "../common/destroyGuard";
 import { nextNonce } from "../common/nonce";
 import {
   pathInFleet,
@@ -18,6 +19,7 @@ import {
   type Placement,
   resourcesOf,
   stackOutputs,
+  type StackResources,
 } from "../common/placement";
 import {
   DamagedState,
@@ -29,6 +31,7 @@ import {
   whyStackTooNew,
   writersOf,
 } from "../common/record";
+import { isFirstRun } from "../membership/owner";
 import { ResourceSteps } from "../plan/resources/resourceSteps";
 import { planInventory, type Planned } from "../resources/inventory";
 import { keptOutputs, outputsForPlan } from "../resources/operations";
@@ -49,7 +52,7 @@ import {
 } from "../resources/stackRun";
 import { type FleetConfig, type ConfigSource } from "../run/fleetConfig";
 import { type CommonOutputs, type Feature } from "../run/hooks";
-import { unreadableFields } from "../state/read";
+import { readState, unreadableFields } from "../state/read";
 import { convergeFleet } from "./converge";
 import { readFleetConfig } from "./fromVoters";
 import { endOnInterrupt } from "./interrupt";
@@ -71,7 +74,10 @@ interface Prepared {
   readonly work?: { readonly config: FleetConfig; readonly planned: Planned };
 }
 
-export const RUN_FAILED = "the run has failed, and nothing is deleted: the fleet's recap says why";
+export const runFailedText = (): string =>
+  pulumi.runtime.isDryRun()
+    ? "up would fail, and delete nothing: the fleet's recap says why"
+    : "the run has failed, and nothing is deleted: the fleet's recap says why";
 
 const NOT_IN_SCHEMA = "because of a bug in p2p-fleet, the next run cannot read these outputs";
 
@@ -140,6 +146,7 @@ export class FleetResource extends pulumi.ComponentResource {
     const resources = resourcesOf(state, prefix);
     // No host and no API is contacted. The engine refreshes or deletes the resources as the state has them.
     if (engineCommand().skipsUpdates) {
+      refuseDestroy(urn, resources, placement.outputs);
       await registerProviders(resources, this, prefix);
       return keptOutputs(placement.outputs, stackOutputs(state), work?.planned) as CommonOutputs;
     }
@@ -155,6 +162,7 @@ export class FleetResource extends pulumi.ComponentResource {
       prefix,
       lastOutputs: placement.outputs,
       nonce: nextNonce(resources),
+      hasGuard: hasGuard(resources),
       plannedSteps: () => steps.planned(resources),
     };
     const outputs = await convergeFleet(
@@ -171,7 +179,7 @@ export class FleetResource extends pulumi.ComponentResource {
     );
     if (hasRunFailed() && isInline()) {
       preventDeletions();
-      void pulumi.log.error(RUN_FAILED, this);
+      void pulumi.log.error(runFailedText(), this);
     }
     return outputsForPlan(publicOutputs(outputs));
   }
@@ -285,6 +293,14 @@ function withoutStack(error: unknown): pulumi.RunError {
     : new pulumi.RunError(error instanceof Error ? (error.stack ?? error.message) : String(error));
   bare.stack = undefined;
   return bare;
+}
+
+/** With `--run-program`, the engine would reach the delete hook only after it has deleted other resources. */
+function refuseDestroy(fleet: string, resources: StackResources, last: Outputs): void {
+  const { destroys, selection } = engineCommand();
+  if (!destroys || sparesAll([fleet, ...Object.keys(resources)], selection)) return;
+  if (hasGuard(resources) ?? !isFirstRun(readState(last, "hosts").hosts ?? {}))
+    throw new pulumi.RunError(`nothing was deleted, because ${DESTROY_REFUSED}`);
 }
 
 function refuseNewer(state: Awaited<ReturnType<typeof stackState>>): void {

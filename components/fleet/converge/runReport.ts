@@ -26,11 +26,11 @@ import { type HostCommit } from "../report/commits";
 import { fatalCommandWarnings } from "../report/fatalCommands";
 import { forDeploy, hostCommits } from "../report/hostCommits";
 import { renderMarkdown } from "../report/markdown";
-import { makeRecap } from "../report/report";
+import { failsPreview, makeRecap } from "../report/report";
 import { findStanding } from "../report/standing";
 import { overrideLimit } from "../resources/partialRun";
 import { runProgress } from "../resources/progress";
-import { failRun, logError, stackName, stackRun } from "../resources/stackRun";
+import { failRun, isPlainPreview, logError, stackName, stackRun } from "../resources/stackRun";
 import { hasWork } from "../resources/stage";
 import { exposedHosts } from "../run/exposed";
 import { type CommonOutputs, type Features, type RunEnd, type RunStart } from "../run/hooks";
@@ -145,6 +145,8 @@ export async function report(
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
   const leftovers = recap.isUninstall ? notices.filter(({ leftover }) => leftover) : undefined;
   writeRecap({ ...whole, ...forDeploy(end, notices, wanted), leftovers }, outputs, start);
+  // The preview inside `up` must not fail, because `up` may be what repairs the fleet. Our commands judge the recap.
+  if (planned && failsPreview(recap) && isPlainPreview()) failRun();
   return outputs;
 }
 
@@ -189,7 +191,7 @@ function judgeRun(
   const ofQuorum = reason === undefined ? [] : [notice(NO_QUORUM, reason)];
   const judgement = ofQuorum.reduce(worsen, overall);
   if (byPolicy.light === "red") logError(`the fleet is red: ${byPolicy.reasons.join("; ")}`);
-  // A preview never fails here. Failing an update also keeps the engine from deleting removed resources.
+  // Failing an update also keeps the engine from deleting removed resources.
   if (judgement.light === "red" && !pulumi.runtime.isDryRun()) failRun();
   return { judgement, ofQuorum };
 }

@@ -13,6 +13,7 @@ import { hasWork } from "../resources/stage";
 import { relaySetsOf } from "../rollout/groups";
 import { rollOut } from "../rollout/resources/rollout";
 import { type RolloutOptions } from "../rollout/rolloutOptions";
+import { backboneOf } from "../rollout/uninstall";
 import { type HostGoal } from "../run/goals";
 import { type Features, type RunStart } from "../run/hooks";
 import { RolloutGuard } from "../run/rolloutGuard";
@@ -23,6 +24,7 @@ import { operatorName } from "../settings/operator";
 import { isUnattended } from "../settings/unattended";
 import { HostReports } from "../voters/hostReports";
 import { endOfRun, type FleetEnd } from "./endOfRun";
+import { guardedRollout } from "./guardedRollout";
 import { type ProbedFleet, type Work } from "./makeTasks";
 import { probeAgain } from "./probe";
 
@@ -48,8 +50,11 @@ export async function runRollout(
   const rolloutGuard = rolloutGuardOf(start, tasks, runDeploy.earlier, codeVerdicts, options.probe);
   // The guard also examines the probes that check the quorum.
   const probe = rolloutGuard?.probe ?? options.probe;
-  const results = await rollOut(tasks, { ...options, deployOn, rolloutGuard, probe }, codeVerdicts);
-  const end = endOfRun(start, tasks, results, missing, features.members);
+  const guarded = { ...options, deployOn, rolloutGuard, probe };
+  const end = await guardedRollout(start, tasks, async (parent) => {
+    const results = await rollOut(tasks, guarded, codeVerdicts, parent);
+    return endOfRun(start, tasks, results, missing, features.members);
+  });
   return { ...end, codeVerdicts, runDeploy, rolloutGuard };
 }
 
@@ -114,7 +119,7 @@ function rolloutOptions(
   goals: readonly HostGoal[],
   tasks: readonly Task[],
 ): RolloutOptions {
-  const { config, connector, plan, shardPlan, previous, now } = start;
+  const { config, connector, plan, shardPlan, now } = start;
   const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
   const leader = plan.hosts.get(plan.coordinator ?? "");
   return {
@@ -144,7 +149,7 @@ function rolloutOptions(
     showInputs: config.showInputs,
     allowQuorumLoss: config.allowQuorumLoss,
     keepsQuorum: isUnattended() && !plan.failover,
-    stateFormat: previous.stateFormat,
+    backbone: config.state === "absent" ? backboneOf(plan) : undefined,
     quorum: plan.voters.quorum,
     declared: plan.voters.declared,
     selfManaged: selfManagedVoters(plan),

@@ -33,13 +33,13 @@ export class HostParent extends pulumi.ComponentResource {
 
   constructor(
     name: string,
-    args: { readonly prefix?: string } = {},
+    args: { readonly prefix?: string; readonly outputs?: pulumi.Inputs } = {},
     opts?: pulumi.ComponentResourceOptions,
   ) {
     super(COMPONENT, name, {}, opts);
     this.prefix = args.prefix ?? "";
     this.fleet = opts?.parent;
-    this.registerOutputs({});
+    this.registerOutputs(args.outputs ?? {});
   }
 }
 

@@ -11,6 +11,7 @@ import {
   engineAbove,
   type EngineCommand,
   enginesBelow,
+  isPreviewCommand,
   PLAIN_UPDATE,
   readEngineCommand,
 } from "../common/engineCommand";
@@ -31,6 +32,7 @@ interface StackRun {
   hasOwnWork: boolean;
   state?: Promise<StackResources>;
   command?: EngineCommand;
+  deleteHook?: pulumi.ResourceHook;
 }
 
 /** The key is the stack's resource, so that an entry ends with its run. Under mocks, the key is the run's monitor. */
@@ -115,6 +117,12 @@ export function engineLines(): (readonly string[])[] {
   return given ? [JSON.parse(given) as string[]] : engineAbove(process.pid, ownLineage());
 }
 
+/** Returns whether the engine is known to run `pulumi preview`, and none of our commands has started it. */
+export function isPlainPreview(): boolean {
+  const lines = process.env[ARGUMENTS_VARIABLE] ? [] : engineLines();
+  return lines.length > 0 && lines.every(isPreviewCommand);
+}
+
 function findEngineCommand(): EngineCommand {
   const stack = pulumi.getStack();
   const commands = engineLines().map((line) => readEngineCommand(line, process.env));
@@ -125,7 +133,8 @@ function findEngineCommand(): EngineCommand {
     throw new pulumi.RunError(
       `this process updates a stack named ${stack} while it refreshes or destroys another of that name with runProgram. Nothing was changed. Run one after the other`,
     );
-  const command = commands.find(({ usesPlan }) => usesPlan) ?? commands[0] ?? PLAIN_UPDATE;
+  const command =
+    commands.find(({ usesPlan, destroys }) => usesPlan || destroys) ?? commands[0] ?? PLAIN_UPDATE;
   // With several candidate engines, it is unknown whose `--target` and `--exclude` apply to this run.
   return commands.length > 1 && commands.some(({ selection }) => selection)
     ? { ...command, selection: { targets: [], excluded: [], isExact: false } }

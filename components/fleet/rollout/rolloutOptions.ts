@@ -7,7 +7,6 @@
 import { type ActivatePresent } from "../../host/spec";
 import { type FleetPolicy } from "../conditions/policy";
 import { type Scope } from "../run/fleetConfig";
-import { type StateFormat } from "../run/previousRun";
 import { type RolloutGuard } from "../run/rolloutGuard";
 import { type Runner } from "../run/task";
 import { type RolloutSettings } from "../settings/rollout";
@@ -43,8 +42,8 @@ export interface RolloutOptions extends QuorumGuardOptions, Runner {
   readonly rolloutGuard?: RolloutGuard;
   /** Returns the deploy that a host records with its release. @default none */
   readonly deployOn?: (name: string) => ActivatePresent["deploy"];
-  /** @default the newest */
-  readonly stateFormat?: StateFormat;
+  /** Is set if the whole fleet is uninstalled, and lists the hosts that go last. */
+  readonly backbone?: readonly string[];
   /**
    * The inventory's voters. One that the plan calls unreachable may still be connected by a path that this run removes,
    * so it is never restarted together with another.

@@ -109,7 +109,8 @@ function refuse(request: RegisterResourceRequest): void {
     "the option replacementTrigger": request.hasReplacementTrigger(),
     "the option pluginDownloadURL": request.getPlugindownloadurl() !== "",
     "the option transforms": request.getTransformsList().length > 0,
-    "hooks other than beforeCreate and beforeUpdate of a custom resource": hasOtherHooks(request),
+    "hooks other than beforeDelete, and beforeCreate and beforeUpdate of a custom resource":
+      hasOtherHooks(request),
     "parameterized packages": request.getPackageref() !== "",
     "the option envVarMappings": request.getEnvvarmappingsMap().getLength() > 0,
     "structured aliases": request.getAliasesList().length > 0,
@@ -121,17 +122,25 @@ function refuse(request: RegisterResourceRequest): void {
 }
 
 function hasOtherHooks(request: RegisterResourceRequest): boolean {
-  const supported = request.getCustom() ? ["beforeCreateList", "beforeUpdateList"] : [];
+  const supported = [
+    "beforeDeleteList",
+    ...(request.getCustom() ? ["beforeCreateList", "beforeUpdateList"] : []),
+  ];
   return Object.entries(request.getHooks()?.toObject() ?? {}).some(
     ([type, names]) => names.length > 0 && !supported.includes(type),
   );
 }
 
 function readHooks(request: RegisterResourceRequest): ResourceState["resourceHooks"] {
-  const { beforeCreateList = [], beforeUpdateList = [] } = request.getHooks()?.toObject() ?? {};
+  const {
+    beforeCreateList = [],
+    beforeUpdateList = [],
+    beforeDeleteList = [],
+  } = request.getHooks()?.toObject() ?? {};
   return {
     ...(beforeCreateList.length > 0 && { BeforeCreate: beforeCreateList }),
     ...(beforeUpdateList.length > 0 && { BeforeUpdate: beforeUpdateList }),
+    ...(beforeDeleteList.length > 0 && { BeforeDelete: beforeDeleteList }),
   };
 }
 

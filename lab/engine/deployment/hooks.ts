@@ -30,20 +30,25 @@ export class Hooks {
   }
 
   /**
-   * Runs a resource's hooks in order, before it is created or, with `old`, updated.
+   * Runs a resource's hooks in order, before it is created (only `next`), updated (both) or deleted (only `old`).
    * @throws Error if one fails that does not ignore errors
    */
-  async runBefore(next: ResourceState, old: ResourceState | undefined): Promise<void> {
-    const type: HookType = old ? "BeforeUpdate" : "BeforeCreate";
-    for (const name of next.resourceHooks?.[type] ?? []) {
+  async runBefore(next: ResourceState | undefined, old: ResourceState | undefined): Promise<void> {
+    const type: HookType = !next ? "BeforeDelete" : old ? "BeforeUpdate" : "BeforeCreate";
+    const subject = (next ?? old) as ResourceState;
+    for (const name of subject.resourceHooks?.[type] ?? []) {
       const hook = this.hooks.get(name);
       if (!hook) throw new Error(`hook "${name}" was not registered`);
       if (this.isPreview && !hook.getOnDryRun()) continue;
-      const error = await this.call(hook, hookRequest(next, old)).catch(messageOf);
+      const error = await this.call(hook, hookRequest(subject, next, old)).catch(messageOf);
       if (error === "") continue;
       const message = `hook "${name}" failed: ${error}`;
       if (!hook.getIgnoreErrors()) throw new Error(`before ${message}`);
-      this.events.diagnostic({ severity: "warning", urn: next.urn, message: `${type} ${message}` });
+      this.events.diagnostic({
+        severity: "warning",
+        urn: subject.urn,
+        message: `${type} ${message}`,
+      });
     }
   }
 
@@ -75,15 +80,16 @@ export class Hooks {
 }
 
 function hookRequest(
-  next: ResourceState,
+  { urn, type }: ResourceState,
+  next: ResourceState | undefined,
   old: ResourceState | undefined,
 ): proto.ResourceHookRequest {
   return new proto.ResourceHookRequest()
-    .setUrn(next.urn)
+    .setUrn(urn)
     .setId(old?.id ?? "")
-    .setName(urnName(next.urn))
-    .setType(next.type)
-    .setNewInputs(toStruct(next.inputs ?? {}))
+    .setName(urnName(urn))
+    .setType(type)
+    .setNewInputs(next && toStruct(next.inputs ?? {}))
     .setOldInputs(old && toStruct(old.inputs ?? {}))
     .setOldOutputs(old && toStruct(old.outputs ?? {}));
 }

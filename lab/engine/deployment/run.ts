@@ -57,8 +57,16 @@ export class Run {
     await this.finish();
   }
 
-  /** Deletes everything, without a program. */
+  /** Deletes everything, without a program. Like the real engine, it deletes nothing if a resource has a delete hook. */
   async destroy(): Promise<void> {
+    const { snapshot, events, outcome } = this.context;
+    const hooked = snapshot.leftovers().filter((state) => state.resourceHooks?.BeforeDelete);
+    for (const { urn, resourceHooks } of hooked) {
+      const names = resourceHooks?.BeforeDelete?.join(", ");
+      const message = `Resource has delete hooks registered, but the program is not running. Hooks: ${names}`;
+      events.diagnostic({ severity: "error", urn, message });
+    }
+    if (hooked.length > 0) return outcome.fail(undefined, true);
     try {
       await deleteLeftovers(this.context, this.steps, this.registrar);
     } catch (error) {

@@ -115,6 +115,9 @@ export class Steps {
     const { context } = this;
     const step: StepEvent = { op, urn: old.urn, provider: old.provider, old };
     context.events.stepStarted(step);
+    await context.hooks
+      .runBefore(undefined, old)
+      .catch((error: unknown) => this.recordFailure(undefined, step, error));
     let marked = old;
     const settle = (): void => {
       if (toBeReplaced) marked = context.snapshot.change(old, { pendingReplacement: true });

@@ -38,7 +38,7 @@ export interface ResourceState {
   resourceHooks?: Partial<Record<HookType, string[]>>;
 }
 
-export const HOOK_TYPES = ["BeforeCreate", "BeforeUpdate"] as const;
+export const HOOK_TYPES = ["BeforeCreate", "BeforeUpdate", "BeforeDelete"] as const;
 export type HookType = (typeof HOOK_TYPES)[number];
 
 /** Seconds per kind of call; zero or missing means the provider's own default. */

@@ -12,13 +12,21 @@ describe("readEngineCommand", () => {
     ["pulumi up --run-program -m destroy the old ones", false, false],
     ["pulumi -C destroy --stack down up", false, false],
     ["/opt/my tools/pulumi --non-interactive refresh --run-program", true, false],
-    ["pulumi -s up dn --run-program", true, false],
     ["pulumi preview --save-plan=plan.json", false, true],
     ["pulumi up --plan plan.json", false, true],
     ["pulumi up --strict", false, true],
     ["pulumi up --strict=false --plan=", false, false],
   ])("%s", (line, skipsUpdates, usesPlan) => {
     expect(readEngineCommand(line.split(" "), {})).toEqual({ skipsUpdates, usesPlan });
+  });
+
+  it("tells a destroy from a refresh, and reads its targets", () => {
+    expect(readEngineCommand("pulumi -s up dn --run-program -t a".split(" "), {})).toEqual({
+      skipsUpdates: true,
+      usesPlan: false,
+      destroys: true,
+      selection: { targets: ["a"], excluded: [], isExact: true },
+    });
   });
 
   it("takes a plan from the environment, for the command that has that option", () => {

@@ -106,6 +106,11 @@ function engineFor(world: World, command: Command, print: Print) {
 
 async function destroy(world: World, command: Command, print: Print): Promise<object> {
   const { engine, hasEnded, end } = engineFor(world, command, print);
+  // Mocks have no hooks, so the output that goes with the delete hook stands for it.
+  if ([...engine.state.values()].some(({ outputs }) => outputs["refusesDestroy"])) {
+    print("error: a resource has a delete hook");
+    return { isFailed: true };
+  }
   await engine.deleteLeftovers();
   if (!hasEnded()) engine.state.clear();
   return { wasKilled: end(), isFailed: hasEnded() };

@@ -11,6 +11,7 @@ import { tagOf } from "../../../../hosts/plan/fleetId";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { matchesLimit } from "../../../fleet/common/limit";
 import { CLAIM_HOSTS, isSet } from "../../../fleet/common/overrides";
+import { backboneOf } from "../../../fleet/rollout/uninstall";
 import { wasDeployed } from "../../../fleet/run/dropped";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { isDeferredAtOnce } from "../../../fleet/run/runningWork";
@@ -208,7 +209,8 @@ export class TeamDevices {
     const planned = plan.hosts.get(host);
     if (planned?.action === "deploy" && planned.selfManaged) return false;
     const facts = this.factsByHost.get(host);
-    const isDeferred = isDeferredAtOnce(facts, config.rollout);
+    const awaited = backboneOf(plan).includes(host) ? [...this.factsByHost.values()] : [facts];
+    const isDeferred = awaited.some((one) => isDeferredAtOnce(one, config.rollout));
     return wasDeployed(previous.hosts[host]) && (!facts || partial.leavesOut(host) || isDeferred);
   }
 

@@ -45,8 +45,8 @@ export async function openTunnels(args: TunnelsArgs): Promise<FleetTunnels> {
 
 class Tunnels implements FleetTunnels {
   private revoked: RememberedTunnel[] = [];
-  /** True if the run holds all hosts, as for an unsafe change of voters. None leaves then, so all keep their tunnels. */
-  private keepsAll = false;
+  /** Is set if the run holds all hosts, as for an unsafe change of voters, or has to defer the fleet's uninstall. */
+  private keeps: ((node: string) => boolean) | undefined;
   private leftovers: Notice[] = [];
   readonly access: TunnelAccessControl;
   private readonly registry: TunnelRegistry;
@@ -109,10 +109,19 @@ class Tunnels implements FleetTunnels {
   }
 
   /** Registers access control, then the names. */
-  async publish(seen: ReadonlyMap<string, Facts | undefined>, keepsAll = false): Promise<void> {
+  async publish(
+    seen: ReadonlyMap<string, Facts | undefined>,
+    keeps?: (node: string) => boolean,
+  ): Promise<void> {
     const { registered, maker } = this.registry;
-    this.keepsAll = keepsAll;
-    if (keepsAll) this.registry.keep(Object.entries(this.ownership.remembered()));
+    this.keeps = keeps;
+    if (keeps) {
+      const remembered = Object.entries(this.ownership.remembered());
+      this.registry.keep(
+        remembered.filter(([key]) => key === ENTRY_KEY || keeps(nodeOfKey(key) ?? "")),
+      );
+      if (this.args.isRemoval && registered.size > 0 && !this.access.isOn) await this.access.open();
+    }
     const deployed = [...this.args.plan.hosts.values()].filter(({ action }) => action === "deploy");
     const withTunnel = [...registered.keys()].flatMap((key) => nodeOfKey(key) ?? []);
     const nodes = [...withTunnel, ...deployed.map(({ name }) => name)];
@@ -148,7 +157,7 @@ class Tunnels implements FleetTunnels {
     this.revoked = obsolete
       .filter(([key]) => key !== ENTRY_KEY && isRevoked(nodeOfKey(key) ?? ""))
       .map(([, tunnel]) => tunnel);
-    const isKept = (node: string): boolean => this.keepsAll || mayRun(node);
+    const isKept = (node: string): boolean => this.keeps?.(node) === true || mayRun(node);
     this.leftovers = await closeLeftovers(this.args, this.ownership, isKept);
     await disconnect(this.registry, obsolete, isRevoked);
   }

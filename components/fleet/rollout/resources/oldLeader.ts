@@ -1,7 +1,7 @@
 /**
  * A leader that the team's own scripts have started may kill the daemons on other hosts. This gives it its place in a
  * run.
- * Example: a takeover replaces h1's old daemon before w1's, which it would kill. An uninstall restores h1's last.
+ * Example: a takeover replaces h1's old daemon before w1's, which it would kill.
  * Rules: docs/start/takeover.md
  */
 
@@ -35,10 +35,4 @@ export function restartsThatEndKills(
 export async function restartOneByOne(hosts: readonly HostRun[], turns: Turns): Promise<void> {
   for (const host of hosts)
     while (!host.result || turns.isDraining(host)) await turns.take(host, turns.turnOf(host));
-}
-
-/** Returns whether the host's old daemon may come back as the leader. It would replace each daemon that is not back yet. */
-export function returnsAsLeader({ name, task }: HostRun, { leader }: RolloutOptions): boolean {
-  const { spec } = task.activate;
-  return name === leader && spec.state === "absent" && spec.oldDaemon !== undefined;
 }

@@ -19,12 +19,14 @@ import { Waves } from "./waves";
 
 /**
  * Runs all tasks. A preview makes the same decisions as `up`, on a forecast of the hosts' answers.
+ * @param shared is the parent of all hosts' commands; without it, each host gets its own
  * @returns the results of all tasks, including postponed ones
  */
 export async function rollOut(
   tasks: readonly Task[],
   options: RolloutOptions,
   codeVerdicts: VerdictTracker,
+  shared?: HostParent,
 ): Promise<ReadonlyMap<string, TaskResult>> {
   runProgress.begin(
     "prepare",
@@ -34,7 +36,6 @@ export async function rollOut(
   // registering them, the engine would delete them. Only a host whose daemon is replaced waits for its turn.
   const { prefix, parent } = options.scope ?? TOP_LEVEL;
   const newParent = (name: string) => new HostParent(prefix + name, { prefix }, { parent });
-  const shared = options.stateFormat === 1 ? undefined : newParent("hosts");
   const forecast = pulumi.runtime.isDryRun() && new Forecast(tasks, options.selfManaged);
   const hosts = tasks.map((task) => {
     const host = [task, shared ?? newParent(task.name), options] as const;
@@ -51,6 +52,8 @@ export async function rollOut(
     forecast ? previewOptions(options, forecast) : options,
     codeVerdicts,
   );
+  // An uninstall begins by looking for deferred hosts among these.
+  if (options.backbone) await Promise.all(settled);
   await Promise.all([...settled, waves.run()]);
   return new Map(
     hosts.flatMap((host) => {

@@ -30,3 +30,7 @@ export function obstacleOf({ activate, activateDecision }: TaskResult): {
   const cause = activate.kind === "verdict" ? activate.verdict.outcome : activate.kind;
   return { cause, why: cause === "lost" ? "its session was lost" : cause };
 }
+
+/** Returns whether a job has deferred the host, by the run's decision or by its agent's. */
+export const isDeferred = (result: TaskResult | undefined): boolean =>
+  result !== undefined && obstacleOf(result).cause === "deferred";

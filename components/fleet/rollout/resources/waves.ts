@@ -21,8 +21,9 @@ import { canaryHosts, restartOf } from "../soak";
 import { orderRestarts } from "../waves";
 import { handOver } from "./handOver";
 import { type HostRun, needsActivation, pendingOf } from "./hostRun";
-import { restartsThatEndKills, restartOneByOne, returnsAsLeader } from "./oldLeader";
+import { restartsThatEndKills, restartOneByOne } from "./oldLeader";
 import { Turns } from "./turns";
+import { uninstallFleet } from "./uninstallFleet";
 import { behind, obstacleOf, waiting } from "./waiting";
 
 function isRunning({ name, task, result }: HostRun): boolean {
@@ -59,6 +60,7 @@ export class Waves {
   }
 
   async run(): Promise<void> {
+    if (this.options.backbone) return uninstallFleet(this.hosts, this.turns, this.options);
     await this.changeTogether();
     await this.replaceKillingLeader();
     // Hosts that need no canary and interrupt no daemon go first: voters that were down then count for the quorum.
@@ -83,8 +85,6 @@ export class Waves {
       this.workerWave([...rest.running, ...rest.worker]),
     ]);
     await this.restartLeader();
-    const returning = pendingOf(this.hosts).filter((host) => returnsAsLeader(host, this.options));
-    await restartOneByOne(returning, this.turns);
   }
 
   /** Returns whether a worker would begin on code that a canary has yet to try. It starts after that trial. */
@@ -130,9 +130,7 @@ export class Waves {
 
   /** Sorts into waves the pending hosts whose place is not fixed by a change of the leader or the voters. */
   private pendingByWave(fits: (name: string) => boolean = () => true) {
-    const tasks = pendingOf(this.hosts)
-      .filter((host) => !returnsAsLeader(host, this.options))
-      .map(({ task }) => task);
+    const tasks = pendingOf(this.hosts).map(({ task }) => task);
     return orderRestarts(
       tasks
         .filter((task) => !task.handover && !task.voterStep && !task.restartsFor && fits(task.name))

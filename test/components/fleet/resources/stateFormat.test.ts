@@ -27,6 +27,6 @@ describe("the parents of the hosts' commands", () => {
   });
 
   it("stay one for each host in a stack that has them, so that nothing is deleted", async () => {
-    expect(await previewAfter({ hosts: HOSTS })).toEqual({ parents: ["h1", "h2"] });
+    expect(await previewAfter({ hosts: HOSTS })).toEqual({ parents: ["all hosts", "h1", "h2"] });
   });
 });

@@ -1,5 +1,6 @@
 /** Rolls tasks out in a stack that has no verdicts yet. */
 
+import { HostParent } from "../../../../components/fleet/resources/p2pHost";
 import { rollOut as run } from "../../../../components/fleet/rollout/resources/rollout";
 import { type RolloutOptions } from "../../../../components/fleet/rollout/rolloutOptions";
 import { type Task } from "../../../../components/fleet/run/task";
@@ -12,5 +13,6 @@ export function rollOut(tasks: readonly Task[], options: RolloutOptions): Return
   );
   const voters = tasks.flatMap(({ name, isVoter }) => (isVoter ? name : []));
   const evidence = evidenceOf(Object.fromEntries(installed), voters);
-  return run(tasks, options, new VerdictTracker(tasks, evidence, options.settings));
+  const verdicts = new VerdictTracker(tasks, evidence, options.settings);
+  return run(tasks, options, verdicts, new HostParent("hosts"));
 }

@@ -646,7 +646,7 @@ describe("tunnels of removed hosts", () => {
   it("are kept with their name while a change of voters is held", async () => {
     const registered = await startCloudflareMocks(false, stand(previous));
     const tunnels = await openTunnels(args({ previous }));
-    await tunnels.publish(new Map(), true);
+    await tunnels.publish(new Map(), () => true);
     await tunnels.close(() => false);
     await pulumi.runtime.disconnect();
     expect(listOf(registered)).toContain("DnsRecord h3-record");
