@@ -64,21 +64,50 @@ export async function withTarget<T>(
 const REMOTE = /^((refs\/)?remotes\/)?origin\/(?=\w)/;
 
 async function targetIn(clone: Clone, ref: string | undefined): Promise<TargetCommit> {
-  const commit = await clone.commitOf(ref ?? "HEAD");
-  if (commit !== undefined) {
-    const name = singleLine(ref ?? (await clone.mainBranch()));
-    return { commit, name: commit.startsWith(name.toLowerCase()) ? null : name };
-  }
-  if (ref === undefined)
+  if (ref === undefined) {
+    const commit = await clone.commitOf("HEAD");
+    if (commit !== undefined) return { commit, name: singleLine(await clone.mainBranch()) };
     throw new UsageError(
       `${clone.url} has no main branch`,
       "name a branch: npx fleet deploy BRANCH",
     );
-  if (REMOTE.test(ref)) return targetIn(clone, ref.replace(REMOTE, ""));
-  throw new UsageError(
-    `${clone.url} has no branch, tag or single commit ${JSON.stringify(ref)}`,
-    "check the name, or push it first: hosts fetch from there",
-  );
+  }
+  const meanings = await meaningsOf(clone, ref);
+  if (meanings.size > 1) {
+    const choices = [...meanings].map(([id, spelling]) => `${spelling} for ${id.slice(0, 7)}`);
+    throw new UsageError(
+      `${JSON.stringify(ref)} is ambiguous: it names ${meanings.size} commits of ${clone.url}`,
+      `say which one you mean: ${singleLine(choices.join(", or "))}`,
+    );
+  }
+  const [commit = await clone.commitOf(ref)] = meanings.keys();
+  if (commit === undefined)
+    throw new UsageError(
+      `${clone.url} has no branch, tag or commit ${JSON.stringify(ref)}`,
+      "check the name, or push it first: hosts fetch from there",
+    );
+  const name = singleLine(ref.replace(REMOTE, ""));
+  return { commit, name: commit.startsWith(name.toLowerCase()) ? null : name };
+}
+
+/**
+ * Maps each commit that a ref can mean to a spelling that means only that one. Git itself would take a tag before a
+ * branch, and both before a shortened ID. The ref may go on with steps, such as `~2`.
+ */
+async function meaningsOf(clone: Clone, ref: string): Promise<Map<string, string>> {
+  const [, name = ref, steps = ""] = /^([^~^]+)(.*)$/.exec(ref) ?? [];
+  if (FULL_ID.test(name)) return new Map();
+  const branch = name.replace(REMOTE, "");
+  const inCheckout = branch === name ? [] : [branch === "HEAD" ? branch : `refs/heads/${branch}`];
+  const names = /^(refs\/|HEAD$)/.test(name)
+    ? [name]
+    : ["heads/", "tags/", ""].map((kind) => `refs/${kind}${name}`);
+  const meanings = new Map<string, string>();
+  for (const one of [...names, ...inCheckout, ...(await clone.commitsStartingWith(name))]) {
+    const commit = await clone.commitOf(one + steps);
+    if (commit !== undefined && !meanings.has(commit)) meanings.set(commit, one + steps);
+  }
+  return meanings;
 }
 
 async function between(clone: Clone, from: string, to: string): Promise<Between | null> {

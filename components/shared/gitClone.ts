@@ -68,6 +68,15 @@ export class Clone {
     return FULL_ID.test(found) ? found : undefined;
   }
 
+  /** Returns the full IDs of the commits that begin with these digits. */
+  async commitsStartingWith(digits: string): Promise<string[]> {
+    if (!/^[0-9a-f]{4,39}$/i.test(digits)) return [];
+    const ids = (await this.inClone("rev-parse", `--disambiguate=${digits}`)).output.split("\n");
+    const commits: string[] = [];
+    for (const id of ids.filter(Boolean)) if ((await this.commitOf(id)) === id) commits.push(id);
+    return commits;
+  }
+
   async mainBranch(): Promise<string> {
     return (await this.inClone("symbolic-ref", "--short", "HEAD")).output.trim() || "HEAD";
   }

@@ -44,6 +44,41 @@ it.each([
   });
 });
 
+describe("a name that is both a branch and a tag", () => {
+  beforeAll(() => {
+    for (const name of ["both", first.slice(0, 8)]) repository.git("branch", name, branch);
+    repository.git("tag", "both", first);
+    repository.git("branch", "alike", first);
+    repository.git("tag", "alike", first);
+  });
+
+  it.each([
+    [
+      "both",
+      `refs/heads/both for ${branch.slice(0, 7)}, or refs/tags/both for ${first.slice(0, 7)}`,
+    ],
+    ["both^0", `refs/heads/both^0 for ${branch.slice(0, 7)}, or refs/tags/both^0 for`],
+    [first.slice(0, 8), `, or ${first} for`],
+  ])("refuses %s, with a spelling for each commit", async (ref, spellings) => {
+    await expect(findTarget(URL, ref, first)).rejects.toMatchObject({
+      message: expect.stringContaining("is ambiguous: it names 2 commits") as unknown,
+      hint: expect.stringContaining(spellings) as unknown,
+    });
+  });
+
+  it.each([
+    ["refs/heads/both", branch],
+    ["heads/both", branch],
+    ["origin/both", branch],
+    ["refs/remotes/origin/both", branch],
+    ["tags/both", first],
+    ["alike", first],
+    ["origin/HEAD", second],
+  ])("takes %s in the one way in which git does", async (ref, commit) => {
+    expect((await findTarget(URL, ref, first)).commit).toBe(commit);
+  });
+});
+
 it("lists what a branch takes back, without the control characters of a subject", async () => {
   expect((await findTarget(URL, "trial", second)).between).toEqual({
     added: [line(branch, "Try a thing")],
@@ -72,9 +107,9 @@ it("says that a commit is missing only if it can read the repository", async () 
 });
 
 it.each([
-  ["unpushed", 'has no branch, tag or single commit "unpushed"'],
-  ["f".repeat(40), "has no branch, tag or single commit"],
-  ["trial..main", "has no branch, tag or single commit"],
+  ["unpushed", 'has no branch, tag or commit "unpushed"'],
+  ["f".repeat(40), "has no branch, tag or commit"],
+  ["trial..main", "has no branch, tag or commit"],
   ["", "expected a branch"],
   ["--all", "expected a branch"],
 ])("refuses %j", (ref, message) => expect(findTarget(URL, ref, first)).rejects.toThrow(message));
