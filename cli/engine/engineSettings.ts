@@ -4,12 +4,9 @@ import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MANY_HOSTS, SAVE_ONCE, SAVE_ONCE_HOSTS } from "../../components/fleet/report/stateSaves";
 import { projectRoot } from "../../components/shared/projectRoot";
-import {
-  findProjectFile,
-  isRecord,
-  parseYaml,
-} from "../../components/shared/pulumiFiles/projectFile";
-import { DEFAULT_INVENTORY } from "../common/inventoryFile";
+import { findProjectFile, parseYaml } from "../../components/shared/pulumiFiles/projectFile";
+import { loadInventory } from "../../hosts/inventory";
+import { DEFAULT_INVENTORY, readInventory } from "../common/inventoryFile";
 import { PROGRAM } from "../init/project";
 import { peekStackFiles } from "../stack/files";
 import { loadStackContext } from "../stack/settings";
@@ -47,8 +44,7 @@ function countHosts(root: string, stack: string | undefined): number {
     stack === undefined
       ? join(root, DEFAULT_INVENTORY)
       : loadStackContext(undefined, { stack }).file;
-  const { hosts } = parseYaml(inventory, readFileSync(inventory, "utf8"));
-  return isRecord(hosts) ? Object.keys(hosts).length : 0;
+  return loadInventory(readInventory(inventory), inventory).fleet?.names.length ?? 0;
 }
 
 /** Returns whether the project file starts this package's program and nothing else. */

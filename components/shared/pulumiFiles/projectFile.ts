@@ -2,7 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { parse } from "yaml";
+import { pulumiDocument, valuesOf } from "./pulumiYaml";
 
 /** A mistake in Pulumi.yaml or in a stack's settings file. */
 export class StackFileError extends Error {
@@ -88,9 +88,17 @@ export function configText(value: unknown): string {
   return typeof value === "object" ? JSON.stringify(value) : String(value);
 }
 
+/** A stack's settings take some kilobytes, so a larger file is a mistake. */
+const MAX_BYTES = 5_000_000;
+
+/**
+ * Returns the values of Pulumi.yaml or a stack's file, as Pulumi reads them.
+ * @throws StackFileError
+ */
 export function parseYaml(file: string, text: string): Record<string, unknown> {
   try {
-    const value: unknown = parse(text);
+    if (text.length > MAX_BYTES) throw new Error(`the file has more than ${MAX_BYTES / 1e6} MB`);
+    const value = valuesOf(pulumiDocument(text));
     if (isRecord(value)) return value;
     if (value === null) return {};
   } catch (error) {
