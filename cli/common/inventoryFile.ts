@@ -2,7 +2,7 @@
 
 import { closeSync, openSync, readSync } from "node:fs";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
-import { decodeInventory, decodeForeignText } from "../../hosts/encoding";
+import { decodeInventory, decodeText } from "../../hosts/encoding";
 import { type Finding, formatFinding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { MAX_BYTES } from "../../hosts/limits";
@@ -19,34 +19,40 @@ export const INVENTORY_ARGUMENT = `inventory; - reads standard input (default: t
  * @throws UsageError when there is no such file, or it cannot be read
  */
 export function readInventory(file: string): string {
-  return readText(file, decodeInventory);
+  return readText(file, MAX_BYTES, decodeInventory);
 }
 
-/** Reads a file of another program, which unlike an inventory may also be UTF-16. */
-export function readForeignText(file: string): string {
-  return readText(file, decodeForeignText);
+/**
+ * Reads a file of another program.
+ * @throws UsageError if it cannot be read, or has more than `limit` bytes
+ */
+export function readForeignText(file: string, limit = MAX_BYTES): string {
+  return readText(file, limit, (bytes) => {
+    if (bytes.length > limit) throw new Error(`it has more than ${limit / 1e6} MB`);
+    return decodeText(bytes);
+  });
 }
 
-function readText(file: string, decode: (bytes: Buffer) => string): string {
+function readText(file: string, limit: number, decode: (bytes: Buffer) => string): string {
   try {
-    if (file === "-") return decode(readBounded(0));
+    if (file === "-") return decode(readBounded(0, limit));
     const descriptor = openSync(file, "r");
     try {
-      return decode(readBounded(descriptor));
+      return decode(readBounded(descriptor, limit));
     } finally {
       closeSync(descriptor);
     }
   } catch (error) {
     throw new UsageError(
-      `cannot read ${file}: ${whyUnreadable(error)}`,
+      `cannot read ${file === "-" ? "standard input" : file}: ${whyUnreadable(error)}`,
       file === DEFAULT_INVENTORY ? "name the inventory, or run this where it is" : undefined,
     );
   }
 }
 
-/** Reads up to one byte more than an inventory may have, so that a longer one is refused. */
-function readBounded(descriptor: number): Buffer {
-  const bytes = Buffer.alloc(MAX_BYTES + 1);
+/** Reads up to one character more than the limit, so that a longer file is refused. */
+function readBounded(descriptor: number, limit: number): Buffer {
+  const bytes = Buffer.alloc(limit + 4);
   let length = 0;
   for (let read = -1; read !== 0 && length < bytes.length; length += read)
     read = readSync(descriptor, bytes, length, bytes.length - length, null);

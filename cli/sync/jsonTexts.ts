@@ -7,7 +7,7 @@ import { UsageError } from "../common/usageError";
  * @throws UsageError if there is none, or anything else
  */
 export function parseJsonTexts(text: string, place: string): unknown[] {
-  const trimmed = text.replace(/^\uFEFF/, "").trim();
+  const trimmed = text.trim();
   // Vast.ai's client prints nothing and exits with 0 when it is refused.
   if (trimmed === "")
     throw new UsageError(
@@ -30,10 +30,12 @@ export function parseJsonTexts(text: string, place: string): unknown[] {
 function split(text: string): string[] {
   const parts: string[] = [];
   let [start, depth] = [0, 0];
-  for (const { 0: found, index } of text.matchAll(/"(?:[^"\\]|\\.)*"|[[\]{}]/g)) {
-    if (found === "[" || found === "{") depth += 1;
-    else if (found === "]" || found === "}") depth -= 1;
-    if (depth > 0 || found.startsWith('"')) continue;
+  let isInText = false;
+  for (const { 0: found, index } of text.matchAll(/\\.|["[\]{}]/g)) {
+    if (found === '"') isInText = !isInText;
+    if (isInText || !"[]{}".includes(found)) continue;
+    depth += "[{".includes(found) ? 1 : -1;
+    if (depth > 0) continue;
     parts.push(text.slice(start, index + 1));
     start = index + 1;
   }

@@ -1,17 +1,14 @@
 /** Updates the inventory from a provider's list of machines. */
 
-import { readFileSync } from "node:fs";
 import { textDiff } from "../../components/shared/diff";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
-import { decodeForeignText } from "../../hosts/encoding";
 import { escapeControls } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
 import { isCurrency } from "../../hosts/price";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { whyUnreadable } from "../../hosts/unreadable";
 import { openTerminal } from "../common/confirm";
-import { planOrErrors, readInventory } from "../common/inventoryFile";
+import { planOrErrors, readForeignText, readInventory } from "../common/inventoryFile";
 import { printJson } from "../common/terminal";
 import { UsageError } from "../common/usageError";
 import { nextCommand, pinMissing, withoutKey } from "../enable/pin";
@@ -26,6 +23,9 @@ import { fetchPages } from "./fetchPages";
 import { leftAtFormerAddresses } from "./formerAddresses";
 import { asJson, isConclusive, report } from "./providerReport";
 import { fromPages, type InstanceList, readInstances } from "./readList";
+
+/** A list of 500 machines with long start scripts has a few megabytes. */
+const MAX_LIST_BYTES = 50_000_000;
 
 export interface SyncProviderOptions {
   readonly file?: string;
@@ -177,11 +177,5 @@ async function readFrom(provider: ProviderName, from: string | undefined): Promi
     return fromPages(provider, pages, `the answer of ${PROVIDERS[provider].title}'s API`);
   }
   const place = from === "-" ? "standard input" : from;
-  let text: string;
-  try {
-    text = decodeForeignText(readFileSync(from === "-" ? 0 : from));
-  } catch (error) {
-    throw new UsageError(`cannot read ${place}: ${whyUnreadable(error)}`);
-  }
-  return readInstances(provider, text, place);
+  return readInstances(provider, readForeignText(from, MAX_LIST_BYTES), place);
 }

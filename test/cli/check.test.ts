@@ -132,7 +132,7 @@ describe("fleet check", () => {
     try {
       const file = join(directory, "latin1.yaml");
       writeFileSync(file, Buffer.from("hosts: {a: {note: caf\xe9}}\n", "latin1"));
-      const stderr = `fleet: cannot read ${file}: is not UTF-8 text: see line 1, probably "hosts: {a: {note: café}}"; save it as UTF-8\n`;
+      const stderr = `fleet: cannot read ${file}: is not UTF-8 text; save it as UTF-8\n`;
       expect(await fleet(["check", file])).toEqual({ code: 2, stdout: "", stderr });
     } finally {
       rmSync(directory, { recursive: true });
