@@ -58,20 +58,22 @@ function readSource(
   if (isVault(text)) throw needsAnsible("encrypted with Ansible Vault");
   if (/^#! ?\//.test(text)) throw needsAnsible("a script");
   if (extname(file) === ".toml") throw needsAnsible("TOML");
-  const root = yamlRoot(text, /\.(ya?ml|json)$/.test(file));
+  const repeated = new Set<string>();
+  const root = yamlRoot(text, /\.(ya?ml|json)$/.test(file), repeated);
   if (root === undefined) {
     readIni(text, inventory);
     return "ini";
   }
   if (typeof root["plugin"] === "string") throw needsAnsible("the configuration of a plugin");
+  for (const entry of repeated) inventory.ignored.add(entry);
   readYaml(root, inventory);
   return "_meta" in root ? "listing" : "yaml";
 }
 
 /** Parses a YAML inventory, or returns undefined for a text that may be INI. */
-function yamlRoot(text: string, hasYamlName: boolean): Variables | undefined {
+function yamlRoot(text: string, hasYamlName: boolean, ignored: Set<string>): Variables | undefined {
   try {
-    const root = asMapping(parseYaml(text));
+    const root = asMapping(parseYaml(text, ignored));
     // A line of INI with a colon in a value is a mapping too, but its key is no group name.
     return Object.keys(root ?? {}).some((key) => key.includes("=")) ? undefined : root;
   } catch (error) {

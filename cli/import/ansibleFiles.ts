@@ -67,7 +67,7 @@ export class VarsFolder {
       return {};
     }
     try {
-      const variables = asMapping(parseYaml(text) ?? {});
+      const variables = asMapping(parseYaml(text, this.ignored) ?? {});
       if (variables === undefined) throw new Error("expected a mapping of variables");
       return variables;
     } catch (error) {

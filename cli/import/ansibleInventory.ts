@@ -1,6 +1,7 @@
 /** Collects the groups and hosts of an Ansible inventory from one or several files. Pure. */
 
 import { quote } from "../../hosts/finding";
+import { MAX_HOSTS, tooManyHosts } from "./importedHost";
 
 export type Variables = Readonly<Record<string, unknown>>;
 
@@ -16,7 +17,10 @@ export interface AnsibleHost {
   vars: Variables;
 }
 
-const MAX_RANGE = 10_000;
+/** A file may name hosts this often, counting each host of a range. */
+const MAX_ENTRIES = 20 * MAX_HOSTS;
+/** Entries that differ in these variables describe different machines. */
+const ADDRESS = ["host", "port"].map((part) => [`ansible_ssh_${part}`, `ansible_${part}`]);
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 export class AnsibleInventory {
@@ -25,6 +29,7 @@ export class AnsibleInventory {
   /** What could not be read. */
   readonly ignored = new Set<string>();
   private readonly groups = new Map<string, Group>();
+  private entries = 0;
 
   /** Returns a group, which is created on first use. */
   group(name: string): Group {
@@ -56,16 +61,32 @@ export class AnsibleInventory {
   addHosts(group: string, pattern: string, variables: Variables): void {
     const [, address = pattern, port] =
       /^\[(.+)\]:(\d+)$/.exec(pattern) ?? /^((?:[^:[\]]|\[[^\]]*\])*):(\d+)$/.exec(pattern) ?? [];
+    const ofPattern = port === undefined ? {} : { ansible_port: port };
     for (const name of expandRanges(address)) {
       // Ansible takes the port only where a host first appears.
-      const host: AnsibleHost = this.hosts.get(name) ?? {
-        groups: new Set(),
-        vars: port === undefined ? {} : { ansible_port: port },
-      };
+      const host: AnsibleHost = this.hosts.get(name) ?? { groups: new Set(), vars: ofPattern };
+      const before = host.vars;
       host.groups.add(this.group(group));
-      host.vars = { ...host.vars, ...variables };
+      host.vars = { ...before, ...variables };
+      if (this.hosts.has(name))
+        for (const entry of [before, { ...ofPattern, ...variables }]) this.nameLost(name, entry);
       this.hosts.set(name, host);
+      if (this.hosts.size > MAX_HOSTS) throw tooManyHosts();
+      if (++this.entries > MAX_ENTRIES) throw new Error(`it has more than ${MAX_ENTRIES} entries`);
     }
+  }
+
+  /** Names an entry whose address or port is lost, because Ansible makes one host of all entries with one name. */
+  private nameLost(name: string, entry: Variables): void {
+    const addressOf = (variables: Variables = {}): unknown[] =>
+      ADDRESS.map((keys) => keys.map((key) => variables[key]).find((one) => one !== undefined));
+    const [own, kept] = [addressOf(entry), addressOf(this.hosts.get(name)?.vars)];
+    if (own.every((part, index) => part === undefined || part === kept[index])) return;
+    const [address = name, port] = own.map((part) => (typeof part === "string" ? part : undefined));
+    const place = port === undefined ? address : `${address} port ${port}`;
+    this.ignored.add(
+      `${place} (merged with another entry named ${name}; give it a name of its own)`,
+    );
   }
 
   /** Returns a host's groups except `all`, from the weakest to the strongest: by depth, priority and name. */
@@ -111,7 +132,7 @@ function expandRanges(pattern: string): string[] {
   const [first, last, stride] = [toNumber(start), toNumber(end), Math.max(1, Number(step))];
   if (!(first <= last)) throw new Error(`the range ${quote(pattern)} has no hosts`);
   const tails = expandRanges(after);
-  if (((last - first) / stride) * tails.length >= MAX_RANGE)
+  if (((last - first) / stride) * tails.length >= MAX_HOSTS)
     throw new Error(`the range ${quote(pattern)} has too many hosts`);
   const names: string[] = [];
   for (let value = first; value <= last; value += stride)

@@ -1,20 +1,36 @@
 /** Reads Ansible's YAML format, and the JSON that `ansible-inventory --list` prints. */
 
-import { parse } from "yaml";
+import { isScalar, parseDocument, visit } from "yaml";
 import { type AnsibleInventory, type Variables } from "./ansibleInventory";
 
-/** Every scalar but null stays text, so that a host named `no` or `010` keeps its name. @throws Error of the parser */
-export function parseYaml(text: string): unknown {
+/**
+ * Every scalar but null stays text, so that a host named `no` or `010` keeps its name.
+ * @param ignored gets the entries that a later one with the same key replaces
+ * @throws Error of the parser
+ */
+export function parseYaml(text: string, ignored: Set<string>): unknown {
   try {
-    return parse(text, {
+    const document = parseDocument(text, {
       schema: "failsafe",
       customTags: ["null"],
       merge: true,
       // Ansible only warns of a repeated key, and takes the last.
       uniqueKeys: false,
-      maxAliasCount: 100_000,
       logLevel: "error",
     });
+    if (document.errors[0]) throw document.errors[0];
+    visit(document, {
+      Map(_, { items }) {
+        const seen = new Set<unknown>();
+        for (const { key } of items) {
+          if (!isScalar(key) || typeof key.value !== "string") continue;
+          if (seen.has(key.value))
+            ignored.add(`the earlier entry ${key.value} (its key is repeated)`);
+          seen.add(key.value);
+        }
+      },
+    });
+    return document.toJS({ maxAliasCount: 100_000 });
   } catch (error) {
     // The following lines quote the file, which may hold passwords.
     throw new Error((error as Error).message.replace(/:?\n.*/s, ""));

@@ -1,3 +1,8 @@
+/** An inventory of this many hosts is about as large as one may be. */
+export const MAX_HOSTS = 10_000;
+
+export const tooManyHosts = (): Error => new Error(`it has more than ${MAX_HOSTS} hosts`);
+
 /** A host from another tool's file, with this project's keys. */
 export interface ImportedHost {
   readonly name: string;

@@ -7,6 +7,7 @@ import { toYaml } from "../../hosts/yamlText";
 import { readForeignText } from "../common/inventoryFile";
 import { printJson } from "../common/terminal";
 import { UsageError } from "../common/usageError";
+import { replaceFile } from "../trust/replaceFile";
 import { importAnsible, importAnsibleFolder } from "./ansible";
 import { type Imported, type ImportedHost } from "./importedHost";
 import { isFolder } from "./isFolder";
@@ -78,10 +79,10 @@ function withHosts(file: string, read: () => Imported): Imported {
   }
 }
 
-/** Saves the inventory through a temporary file, so that a full disk does not destroy an existing one. */
 function save(text: string, output: string, force = false): void {
+  if (force) return replaceFile(output, undefined, text);
   try {
-    atomicWrite(output, text, { exclusive: !force });
+    atomicWrite(output, text, { exclusive: true });
   } catch (error) {
     const exists = (error as NodeJS.ErrnoException).code === "EEXIST";
     throw new UsageError(

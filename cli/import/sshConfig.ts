@@ -1,6 +1,12 @@
 /** Imports the hosts of an ssh_config, with the values that `ssh -F FILE -G HOST` resolves. No command is run. */
 
-import { type Imported, type ImportedHost, importedHost } from "./importedHost";
+import {
+  type Imported,
+  type ImportedHost,
+  importedHost,
+  MAX_HOSTS,
+  tooManyHosts,
+} from "./importedHost";
 import { formatJump, type JumpHost, jumpOf } from "./jump";
 import { parseSshConfig, type ConfigSection } from "./sshConfigFile";
 import { applyOption, keysLeftOut, type ImportedLogin, type SshOption } from "./sshOptions";
@@ -23,7 +29,9 @@ export function importSshConfig(text: string, localUser?: string): Imported {
   );
   const resolver: Resolver = { sections, localUser, hasFinal, ignored };
   const names = new Set(all.flatMap(patternsOf).filter((pattern) => !/[*?!]/.test(pattern)));
+  if (names.size > MAX_HOSTS) throw tooManyHosts();
   const hosts = [...names].map((name) => hostOf(name, names, resolver));
+  for (const entry of shadowedEntries(all, hosts)) ignored.add(entry);
 
   for (const option of allOptions(sections))
     if (!applyOption({ keys: [] }, option)) ignored.add(option.keyword);
@@ -33,6 +41,31 @@ export function importSshConfig(text: string, localUser?: string): Imported {
       ignored.add(`host ${pattern} (a pattern that matches no named host)`);
   }
   return { hosts, ignored: [...ignored].sort() };
+}
+
+/** Names each later `Host` block that gives a host another address or port. ssh takes the first value that it finds. */
+function shadowedEntries(all: readonly ConfigSection[], hosts: readonly ImportedHost[]): string[] {
+  const byName = new Map(hosts.map((host) => [host.name, host]));
+  return all.flatMap(({ header, entries }) => {
+    const valueOf = (keyword: string): string | undefined =>
+      entries.flatMap((one) =>
+        !Array.isArray(one) && one.keyword === keyword ? one.words : [],
+      )[0];
+    const [address, port] = [valueOf("hostname"), valueOf("port")];
+    // A block for several names, without an address, has their defaults.
+    const isEntry =
+      header?.keyword === "host" && (address !== undefined || header.words.length === 1);
+    return (isEntry ? header.words : []).flatMap((name) => {
+      const host = byName.get(name);
+      if (!host) return [];
+      const isOtherAddress =
+        address?.includes("%") === false && address.toLowerCase() !== host.ssh_host.toLowerCase();
+      if (!isOtherAddress && (port === undefined || Number(port) === (host.ssh_port ?? 22)))
+        return [];
+      const place = `${address ?? name}${port === undefined ? "" : ` port ${port}`}`;
+      return [`${place} (an earlier block decides for ${name})`];
+    });
+  });
 }
 
 /** Returns the options of all sections, whichever hosts they are for. */

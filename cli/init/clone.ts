@@ -3,12 +3,12 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { atomicWrite } from "../../components/shared/atomicWrite";
 import { isRecord, parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { UsageError } from "../common/usageError";
 import { ownSetting } from "../pin/edit";
 import { PulumiSession } from "../secrets/session";
 import { namesakesOf } from "../stack/name";
+import { replaceFile } from "../trust/replaceFile";
 import { type GivenSettings, newStackSettings } from "./stackFile";
 
 /** Pulumi writes one of these keys when it creates a stack, unless Pulumi Cloud keeps the stack's key. */
@@ -48,7 +48,7 @@ export function addNewSettings(file: string, given: GivenSettings, hasTailnet: b
       `${basename(file)} cannot be edited safely`,
       "move it away, run this again, and copy your own settings into the new file",
     );
-  atomicWrite(file, after);
+  replaceFile(file, before, after);
   return names;
 }
 

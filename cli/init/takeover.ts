@@ -2,11 +2,11 @@
 
 import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { atomicWrite } from "../../components/shared/atomicWrite";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { UsageError } from "../common/usageError";
 import { withValue } from "../yamlEdit/change";
 import { setPath } from "../yamlEdit/setPath";
+import { replaceFile } from "../trust/replaceFile";
 import { hasSetting } from "./clone";
 
 const SETTINGS = [
@@ -42,7 +42,7 @@ export function writeTakeoverSettings(file: string): string[] {
       `${file} cannot be edited safely`,
       `set these by hand: ${lines.join(" ")}`,
     );
-  if (text !== before) atomicWrite(file, text);
+  if (text !== before) replaceFile(file, before, text);
   const hadForwarders = text !== before && /^\s*p2p:(identity|fleet)Secret:/m.test(before);
   return hadForwarders ? [...lines, FORWARDERS_GO] : lines;
 }

@@ -6,12 +6,12 @@
  */
 
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileDigest } from "../../components/features/repair/programDigest";
-import { atomicWrite } from "../../components/shared/atomicWrite";
 import { singleLine } from "../../components/shared/untrusted";
 import { UsageError } from "../common/usageError";
+import { replaceFile } from "../trust/replaceFile";
 
 const DEADLINE_SECONDS = 60;
 /** This many of a file's newest versions are searched. Changes may have been merged, but not yet deployed. */
@@ -69,7 +69,7 @@ export class Checkout {
     const file = join(this.folder, path);
     git(this.folder, "config", "--local", "--add", takenKey(path), fileDigest(text));
     mkdirSync(dirname(file), { recursive: true });
-    atomicWrite(file, text, { mode: statSync(file, { throwIfNoEntry: false })?.mode });
+    replaceFile(file, undefined, text);
     // `git pull` accepts a changed file only if the index has the version that it brings.
     if (this.ask("add", "--", path) !== undefined)
       this.ask("config", "--local", "--replace-all", takenKey(path), fileDigest(text));
