@@ -28,6 +28,12 @@ const SUPPORT_TEMPLATES: Record<ServiceManager, string> = {
 const PROTECTED = ["forwarder", "tailscaled"];
 const PROTECTION = "OOMScoreAdjust=-900";
 
+/**
+ * tailscaled gets this argument at its next start, because a restart may cut a host off. It takes another port by itself
+ * if this one is in use. payload/agent/services/support.py has the same.
+ */
+export const TAILSCALED_PORT = "--port=41641";
+
 /** Matches the names that are valid for units and supervisord sections. */
 const SERVICE_NAME = /^[a-z][a-z0-9-]{0,40}$/;
 
@@ -77,7 +83,7 @@ export function renderSupport(
     .replace("@STOP_SECONDS@", String(stopSeconds))
     .replace("@RESTART_SECONDS@", String(restartSeconds));
   const made = {
-    launch: { argv, environment, user },
+    launch: { argv: argv.filter((word) => word !== TAILSCALED_PORT), environment, user },
     tools: service.tools.map((tool) => find(name, tool, part.tools, (one) => one.name)),
     files: service.files.map((path) => find(name, path, part.files, (one) => one.path).digest),
     secrets,

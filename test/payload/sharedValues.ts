@@ -122,6 +122,9 @@ export const SHARED: Record<string, Record<string, unknown>> = {
     "UNIT_LINE.strip()": jsonIn("host/renderService.ts", /PROTECTION = (.*);/),
   },
   "agent.services.service_record": { PREFIX: jsonIn("host/serviceNames.ts", /PREFIX = (.*);/) },
+  "agent.services.support": {
+    TAILSCALED_PORT: jsonIn("host/renderService.ts", /TAILSCALED_PORT = (.*);/),
+  },
   "agent.services.undo": {
     [`SECONDS * 1000 > ${textIn("disarm.ts", /TIMEOUT_MS = (.*);/)}`]: true,
   },

@@ -10,6 +10,7 @@ import { type JoinSpec } from "../../host/join";
 import { isForeign, type Machine } from "../../host/machine";
 import { BASE, TAILSCALED, toolPath } from "../../host/names";
 import { downloadUrl } from "../../host/pinnedPrograms";
+import { TAILSCALED_PORT } from "../../host/renderService";
 import { type HostPart, type Tool } from "../../host/spec";
 import { networkingOf, ownMode } from "./networking";
 
@@ -69,6 +70,7 @@ export function tailnetPart(
                 `--outbound-http-proxy-listen=${PROXY}`,
               ]
             : []),
+          TAILSCALED_PORT,
         ],
         environment: {},
         user: "root",

@@ -11,6 +11,8 @@ from agent.system import causes, contents, files, inspection
 PREFIX = "ringrift-p2p-"
 # New code gets this many times its `readySeconds` before it is taken back, because the host may only be busy.
 PATIENCE = 3
+# tailscaled gets this argument at its next start. components/host/renderService.ts has the same.
+TAILSCALED_PORT = "--port=41641"
 
 
 def folder_of(name):
@@ -70,7 +72,8 @@ def runner(spec, inherits=False, protects=True, logs_start=True):
 
 def earlier_runners(spec: dict) -> tuple:
     versions = ({"inherits": True}, {"protects": False}, {})
-    return tuple({runner(spec, logs_start=False, **options) for options in versions} - {runner(spec)})
+    earlier = dict(spec, argv=[word for word in spec["argv"] if word != TAILSCALED_PORT])
+    return tuple({runner(earlier), *(runner(earlier, logs_start=False, **options) for options in versions)} - {runner(spec)})
 
 
 def install(service, text: str) -> "tuple | None":

@@ -13,6 +13,7 @@ import {
   restartWarnings,
   tailnetNotes,
 } from "../../../../components/host/join";
+import { renderSupport } from "../../../../components/host/renderService";
 import { type PrepareSpec } from "../../../../components/host/spec";
 import { deviceName } from "../../../../hosts/plan/deviceName";
 import { planOf } from "../../host/plans";
@@ -58,6 +59,7 @@ describe("tailnetPart", () => {
         "--state=/opt/ringrift-p2p/tailscale/tailscaled.state",
         "--statedir=/opt/ringrift-p2p/tailscale",
         "--socket=/run/tailscale/tailscaled.sock",
+        "--port=41641",
       ],
     ]);
     expect([part.environment, part.pythonWanted]).toEqual([{}, {}]);
@@ -79,6 +81,16 @@ describe("tailnetPart", () => {
     });
   });
 
+  it("restarts no tailscaled of 0.13.0 for its port", () => {
+    const part = tailnetPart(planOf({}), facts(true), OPTIONS);
+    const digests = part.services.flatMap((service) =>
+      [service.argv, service.argv.slice(0, -1), service.argv.slice(0, -2)].map(
+        (argv) => renderSupport("systemd", { ...service, argv }, part).digest,
+      ),
+    );
+    expect(digests.map((digest) => digest === digests[0])).toEqual([true, true, false]);
+  });
+
   it("uses userspace networking with the proxy for the daemon if none opens", () => {
     const part = tailnetPart(planOf({ container: true }), facts(false), {
       ...OPTIONS,
@@ -88,6 +100,7 @@ describe("tailnetPart", () => {
       "--tun=userspace-networking",
       "--socks5-server=localhost:1055",
       "--outbound-http-proxy-listen=localhost:1055",
+      "--port=41641",
     ]);
     expect(part.environment).toEqual({
       P2P_FLEET_TAILSCALED: "1.102.2",
