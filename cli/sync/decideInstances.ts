@@ -183,6 +183,8 @@ function judge(
   const { state, word } = instance;
   if (state === "stopped") return { reason: `it is ${word}`, values: { ...mark("stopped") } };
   if (state === "gone") return { reason: `it is ${word}`, values: { ...mark("terminated") } };
+  // With the status `stopped`, it would count as free.
+  if (state === "paused") return { reason: `it is ${word}`, values: { ...unmarkHost(host) } };
   if (state !== "up") return { reason: "", values: {} };
   const moved = movedTo(host, instance);
   const back = unmarkHost(host);
@@ -199,6 +201,7 @@ function remarksOn(host: Host, instance: Instance, title: string): string[] {
   if (state === undefined) return [`${name}: ${title} reports the unknown state "${word}"`];
   if (state === "lost" && isInUse(host))
     return [`${name}: ${title} has no contact with it (${word})`];
+  if (state === "paused") return [`${name}: is ${word} at ${title}, which still bills its GPU`];
   if (state !== "up") return [];
   const isPaid = ["retired", "terminated", "destroyed", "archived"].includes(status.word);
   const isBack = "status" in unmarkHost(host);

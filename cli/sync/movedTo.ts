@@ -32,7 +32,10 @@ export function movedTo(
 ): Readonly<Record<string, string>> | undefined {
   const { host: now, port, userInHost } = host.ssh;
   if (!usesPublicAddress(host)) return undefined;
-  if (endpoints.some((one) => isAt(host, one))) return undefined;
+  const corrected = endpoints.flatMap((one) =>
+    one.otherPort ? { ...one, port: one.otherPort } : [],
+  );
+  if ([...endpoints, ...corrected].some((one) => isAt(host, one))) return undefined;
   const isName = now !== "" && isIP(now) === 0;
   const alike = endpoints.find((one) =>
     isName ? domainOf(one.host) === domainOf(now) : isIP(one.host) !== 0,

@@ -7,6 +7,7 @@ import {
   type HostKey,
   parseHostKey,
 } from "../../components/ssh/hostKey";
+import { type Connection } from "../../hosts/plan/types";
 
 export interface ShownKey {
   readonly type: string;
@@ -26,16 +27,19 @@ export type KeyJudgement =
       readonly shown: ShownKey;
       readonly recorded: ShownKey;
     }
-  | { readonly outcome: "not-reached"; readonly reason: string };
+  | { readonly outcome: "not-reached"; readonly reason: string; readonly address?: string };
 
 export function judge(
   scan: ScanResult,
-  recordedText: string | null,
+  connection: Pick<Connection, "host" | "port" | "hostKey"> | undefined,
   replace: boolean,
 ): KeyJudgement {
-  if (!scan.ok) return { outcome: "not-reached", reason: scan.reason };
+  if (!scan.ok) {
+    const address = connection && `${connection.host}, port ${connection.port}`;
+    return { outcome: "not-reached", reason: scan.reason, ...(address && { address }) };
+  }
   const shown = describe(scan.key);
-  const recordedKey = recordedText === null ? undefined : parseHostKey(recordedText);
+  const recordedKey = connection?.hostKey ? parseHostKey(connection.hostKey) : undefined;
   const key = formatHostKey(scan.key);
   if (!recordedKey) return { outcome: "new", key, shown };
   if (recordedKey.bytes.equals(scan.key.bytes)) return { outcome: "unchanged", shown };

@@ -42,7 +42,7 @@ function linesOf(name: string, judgement: KeyJudgement): string[] {
         `if the host was rebuilt: npx fleet trust --replace ${printable(name)}`,
       ];
     case "not-reached":
-      return [judgement.reason];
+      return [judgement.reason, ...(judgement.address ? [`at ${judgement.address}`] : [])];
   }
 }
 

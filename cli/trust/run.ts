@@ -149,10 +149,10 @@ async function scanAndJudge(
   progress.end();
   const noAddress: ScanResult = { ok: false, kind: "unresolved", reason: "it has no ssh_host" };
   return new Map(
-    chosen.map(({ name, connection }) => [
-      name,
-      judge(scans.get(name) ?? noAddress, connection?.hostKey ?? null, replace.includes(name)),
-    ]),
+    chosen.map(({ name, connection }) => {
+      const scan = scans.get(name) ?? noAddress;
+      return [name, judge(scan, connection, replace.includes(name))];
+    }),
   );
 }
 

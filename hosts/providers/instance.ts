@@ -7,14 +7,16 @@ import { isHostAddress, isUserName } from "../fields";
 
 /**
  * `up`: it runs. `coming`: it is starting. `stopped`: it can be started again, by a user or when the price allows it.
- * `lost`: the provider cannot reach or repair it now. `gone`: it no longer exists.
+ * `paused`: it does not run, but is billed as if it did. `lost`: the provider cannot reach or repair it now. `gone`: it no longer exists.
  */
-export type InstanceState = "up" | "coming" | "stopped" | "lost" | "gone";
+export type InstanceState = "up" | "coming" | "stopped" | "paused" | "lost" | "gone";
 
 export interface SshEndpoint {
   readonly host: string;
   /** This is null for the machine's own sshd, whose port the provider does not know. */
   readonly port: number | null;
+  /** Is set if the list leaves it open which of two ports leads to sshd. An entry may then have either. */
+  readonly otherPort?: number;
 }
 
 export interface Instance {

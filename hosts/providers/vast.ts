@@ -4,7 +4,8 @@ import { type Provider, VOLUME } from "./types";
 const STATES: States = {
   up: "running",
   coming: "created loading rebooting",
-  stopped: "stopped frozen exited",
+  stopped: "stopped exited",
+  paused: "frozen",
   lost: "unknown offline",
 };
 
@@ -30,11 +31,15 @@ export const vast = {
     read(item) {
       const isJupyter = textAt(item, "image_runtype").includes("jupyter");
       const firstPort = Number(textAt(item, "ssh_port"));
-      const gatewayPort = isJupyter && firstPort > 0 ? firstPort + 1 : firstPort;
+      const ports = firstPort > 0 ? [firstPort, firstPort + 1] : [];
+      const [gatewayPort, otherPort] = isJupyter ? ports.reverse() : ports;
       const directPort = textAt(item, "ports", "22/tcp", 0, "HostPort");
       const endpoints = [
         ...endpoint(textAt(item, "public_ipaddr"), directPort),
-        ...endpoint(textAt(item, "ssh_host"), `${gatewayPort}`),
+        ...endpoint(textAt(item, "ssh_host"), `${gatewayPort}`).map((one) => ({
+          ...one,
+          otherPort,
+        })),
       ];
       const isMeantToStop = textAt(item, "intended_status") === "stopped";
       const word = textAt(item, "actual_status") || (isMeantToStop ? "stopped" : "created");

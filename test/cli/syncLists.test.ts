@@ -29,10 +29,17 @@ const GATEWAY = { host: "ssh4.example.com", port: 31003 };
 describe("readInstances", () => {
   it("reads each provider's SSH address", () => {
     expect(first("vast", [VAST])).toEqual(
-      machine({ endpoints: [{ host: "203.0.113.7", port: 40003 }, GATEWAY] }),
+      machine({
+        endpoints: [
+          { host: "203.0.113.7", port: 40003 },
+          { ...GATEWAY, otherPort: 31004 },
+        ],
+      }),
     );
     const jupyter = { ...VAST, ports: null, image_runtype: "jupyter_proxy" };
-    expect(first("vast", [jupyter])?.endpoints).toEqual([{ ...GATEWAY, port: 31004 }]);
+    expect(first("vast", [jupyter])?.endpoints).toEqual([
+      { ...GATEWAY, port: 31004, otherPort: 31003 },
+    ]);
     const direct = { host: "203.0.113.8", port: 34446, username: "root" };
     expect(first("runpod", { pods: [{ id: "ab12", status: "RUNNING", ssh: { direct } }] })).toEqual(
       machine({ id: "ab12", word: "RUNNING", endpoints: [{ host: "203.0.113.8", port: 34446 }] }),
@@ -114,7 +121,8 @@ describe("readInstances", () => {
     vast: {
       up: "running",
       coming: "created loading rebooting",
-      stopped: "stopped frozen exited",
+      stopped: "stopped exited",
+      paused: "frozen",
       lost: "unknown offline",
     },
     runpod: {

@@ -93,3 +93,27 @@ describe("fleet sync and prices", () => {
     expect(later.added.get("hetzner-8")).toMatchObject({ cost_per_hour: "0.02 USD" });
   });
 });
+
+describe("a machine at Vast.ai", () => {
+  it("is still billed while it is frozen, so its host stays in use and gets its price", () => {
+    const frozen = [vast(0.42, { actual_status: "frozen" })];
+    const stopped = sync("vast", file("vast"), [vast(0.01, { actual_status: "stopped" })]).text;
+    for (const text of [file("vast"), stopped])
+      expect(sync("vast", text, frozen)).toMatchObject({
+        text: expect.stringContaining("status: ready") as unknown,
+        price: "0.42",
+        remarks: ["vast-7: is frozen at Vast.ai, which still bills its GPU"],
+      });
+  });
+
+  it.each([
+    ["ssh", 31002, 31002],
+    ["ssh", 31003, 31003],
+    ["jupyter", 31002, 31002],
+    ["jupyter", 20000, 31003],
+  ])("with %s and the gateway's port %d in the file gets the port %d", (type, written, kept) => {
+    const text = file("vast", `    ssh_port: ${written}\n`).replace(ADDRESS, "ssh4.vast.ai");
+    const machine = vast(0.4, { ssh_host: "ssh4.vast.ai", ssh_port: 31002, image_runtype: type });
+    expect(sync("vast", text, [machine]).text).toContain(`ssh_port: ${kept}\n`);
+  });
+});

@@ -368,6 +368,7 @@ describeUnless(NEEDS_LOOPBACK_RANGE)("fleet trust", () => {
       output: [
         `gpu-1  new          ${shown(ed25519)}`,
         'gpu-2  not reached  closed the connection before its SSH banner, saying "Not allowed at this time"',
+        `                    at 127.3.0.2, port ${silent.port}`,
         `1 host key recorded in ${file}`,
         "",
       ].join("\n"),
@@ -422,8 +423,10 @@ describeUnless(NEEDS_LOOPBACK_RANGE)("fleet trust", () => {
       "gpu-1": at(server.port, "    ssh_jump: bastion\n"),
     });
     write(hosts(""));
-    expect((await trust("gpu-1", "--yes")).output).toBe(
-      "gpu-1  not reached  no ssh_host_key is pinned for its jump host bastion\n",
+    expect((await trust("gpu-1", "--yes")).output).toEqual(
+      expect.stringMatching(
+        /^gpu-1 {2}not reached {2}no ssh_host_key is pinned for its jump host bastion\n +at [\d.]+, port \d+\n$/,
+      ),
     );
     expect(bastion.attempts).toEqual([]);
     output = "";
