@@ -29,6 +29,7 @@ import {
   sdkVersionOf,
   specOf,
 } from "./packages";
+import { allowUnbuiltPackages } from "./pnpm";
 import { mainFile, projectFiles } from "./project";
 import { newProjectName } from "./projectName";
 import { describeHosts, type InitResult, renderResult } from "./report";
@@ -106,6 +107,8 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     .map(([path]) => path);
   const usesNpm = !isClone && managerOf(folder, ROOT) === "npm";
   if (usesNpm && allowSource(folder, dependency)) written.push(NPMRC);
+  const workspace = isClone || usesNpm ? undefined : allowUnbuiltPackages(folder);
+  if (workspace !== undefined) written.push(workspace);
   const missing = isClone ? undefined : completePackages(folder, dependency, sdk, options);
   const notInCi = isClone ? undefined : whyNotInCi(dependency, folder);
   const hasNewStack = written.includes(stackFile);

@@ -7,6 +7,7 @@ import { foreground } from "../common/foreground";
 import { UsageError } from "../common/usageError";
 import { PULUMI_EXIT_CODE } from "../engine/recapLast";
 import { allowSource, NPMRC } from "../init/npmrc";
+import { allowUnbuiltPackages } from "../init/pnpm";
 import { stackForPulumi } from "../stack/choice";
 import { previewBriefly } from "./preview";
 import { saveState } from "./saveState";
@@ -88,6 +89,9 @@ async function install(folder: string, wanted: string): Promise<number> {
   const manager = existsSync(join(folder, "pnpm-lock.yaml")) ? ["pnpm", "add"] : ["npm", "install"];
   if (manager[0] === "npm" && allowSource(folder, wanted))
     say(`${NPMRC} now lets npm 12 install from that source; commit it too`);
+  const workspace = manager[0] === "pnpm" ? allowUnbuiltPackages(folder) : undefined;
+  if (workspace !== undefined)
+    say(`${workspace} now lets pnpm 12 install the package; commit it too`);
   const add = (...words: string[]) => foreground([...manager, ...words], { cwd: folder });
   const code = await add(wanted);
   if (code !== 0) return code;

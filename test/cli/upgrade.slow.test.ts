@@ -197,7 +197,10 @@ describe("fleet upgrade", () => {
   it("uses pnpm in a project with its lock file", () => {
     project(GIT);
     write("pnpm-lock.yaml", "");
-    write("bin/pnpm", '#!/bin/sh\necho "pnpm $@" >> npm.txt\n', 0o755);
+    write("pnpm-workspace.yaml", "savePrefix: ''");
+    // pnpm 12 installs, and then fails for the dependencies' install scripts.
+    const strict = "grep -qx 'strictDepBuilds: false' pnpm-workspace.yaml";
+    write("bin/pnpm", `#!/bin/sh\necho "pnpm $@" >> npm.txt\n${strict}\n`, 0o755);
     expect(upgrade().code).toBe(0);
     expect(asked()).toBe(`pnpm add ${GIT}\npnpm add --save-exact ${SDK}@3.2.0\n`);
   });

@@ -46,11 +46,13 @@ jobs:
 
   # The pull request's own code runs here, with root on every host and the stack's secrets. Whoever can push a branch
   # gets both, unless "fleet-preview" has required reviewers. After a merge, this job says what differs from the review.
+  # Dependabot's pull requests get no secrets, so like those of forks, they are only checked.
   preview:
     if: >-
       !failure() && !cancelled() && vars.FLEET_CI == 'on' && (github.event_name == 'push' ||
       (github.event_name == 'workflow_dispatch' && github.ref == 'refs/heads/main') ||
-      github.event.pull_request.head.repo.full_name == github.repository)
+      (github.event.pull_request.head.repo.full_name == github.repository &&
+      github.event.pull_request.user.login != 'dependabot[bot]'))
     needs: check
     runs-on: ubuntu-latest
     timeout-minutes: 30
