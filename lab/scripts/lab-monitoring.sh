@@ -44,6 +44,8 @@ pack() {
   local name=$1 version folder archive
   # Debian adds what it has left out: 3.5.3+ds1.
   version=$("$programs/$name" --version 2>&1 | sed -nE '1s/.*, version ([0-9.]+).*/\1/p')
+  # Debian's build can be older than the stack accepts. It then stands in for that oldest version.
+  version=$(printf '%s\n' "$version" "$2" | sort --version-sort | tail -1)
   folder=$name-$version.linux-$arch
   archive=$work/prometheus/$name/releases/download/v$version/$folder.tar.gz
   mkdir -p "$(dirname "$archive")" "$apt/$folder"
@@ -52,7 +54,7 @@ pack() {
   tar --create --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner --directory "$apt" "$folder" | gzip -n -1 > "$archive"
   sha256sum "$archive" | cut -d' ' -f1 > "$archive.sha256"
 }
-pack prometheus
-pack alertmanager
+pack prometheus 3.5.0
+pack alertmanager 0.34.2
 rm -rf "$apt"
 finish

@@ -21,7 +21,7 @@ const COMPLETE = {
   cloudflare: { accountId: "a".repeat(32), zone: "example.com", cloudflared: pin("2026.8.2") },
   requirements: ["torch==2.9.1"],
   standby: "h2",
-  monitoring: { prometheus: pin("3.5.3"), alertmanager: pin("0.30.0") },
+  monitoring: { prometheus: pin("3.5.3"), alertmanager: pin("0.35.1") },
   repair: "on",
   failover: "on",
   identitySecret: "s",

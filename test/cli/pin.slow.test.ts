@@ -44,7 +44,7 @@ beforeAll(async () => {
     archive("prometheus", "2.53.0"),
     archive("prometheus", "3.5.3"),
     archive("prometheus", "3.6.0-rc.0"),
-    archive("alertmanager", "0.33.1"),
+    archive("alertmanager", "0.34.2"),
     "cloudflare/cloudflared/releases/download/2026.8.2/cloudflared-linux-amd64",
     "nats-io/nats-server/releases/download/v2.9.10/nats-server-v2.9.10-linux-amd64.tar.gz",
   ]) {
@@ -69,7 +69,7 @@ it("pins every program in a new stack, and says what is still missing", async ()
       "cloudflared: 2026.8.2 (x86_64 only: the mirror has no other)",
       "prometheus: 3.5.3 (x86_64 only: the mirror has no other)",
       "nats: 2.9.10 (x86_64 only: the mirror has no other)",
-      "alertmanager: 0.33.1 (x86_64 only: the mirror has no other)",
+      "alertmanager: 0.34.2 (x86_64 only: the mirror has no other)",
     ],
   });
   expect(written().startsWith(before)).toBe(true);

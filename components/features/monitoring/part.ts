@@ -2,7 +2,6 @@
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import {
-  isAtLeast,
   type MonitoringSettings,
   type PinnedArchive,
 } from "../../fleet/settings/features/monitoring";
@@ -16,6 +15,7 @@ import {
   type Tool,
   type ToolSource,
 } from "../../host/spec";
+import { isOlder } from "../../shared/version";
 import { DISCORD_WEBHOOK, renderAlertmanager, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
 import { exporterProgram } from "./exporter";
 import { renderMessages } from "./messages";
@@ -158,7 +158,7 @@ export function alertmanagerConfig({
  * before 3.11 do not know it in the file, or misread the time's unit there.
  */
 function retentionInFile({ prometheus, retention }: MonitoringSettings): Retention | undefined {
-  return isAtLeast(prometheus.version, 3, 11) ? retention : undefined;
+  return isOlder(prometheus.version, "3.11") ? undefined : retention;
 }
 
 /** Returns Prometheus' service. It reloads changed files by itself, so they cause no restart. */
@@ -169,7 +169,7 @@ function prometheusService(user: string, settings: MonitoringSettings): SupportS
     argv: [
       toolPath("prometheus"),
       `--config.file=${FILES.prometheus}`,
-      isAtLeast(prometheus.version, 3, 12)
+      !isOlder(prometheus.version, "3.12")
         ? "--config.auto-reload"
         : "--enable-feature=auto-reload-config",
       `--storage.tsdb.path=${DATA}/prometheus`,

@@ -1,24 +1,19 @@
 /** `p2p:monitoring` puts Prometheus and Alertmanager on two hosts, and an exporter on every one. */
 
 import * as z from "zod";
+import { isOlder } from "../../../shared/version";
 import { checksums, count, feature, mapping, orAbsent, text } from "../kinds";
 
 const INTEGRATIONS = "Alertmanager's integrations, such as pagerduty_configs";
 
-/** Returns whether a version such as 3.13.7 is at least `major.minor`. */
-export function isAtLeast(version: string, major: number, minor: number): boolean {
-  const [one = 0, two = 0] = version.split(".").map(Number);
-  return one > major || (one === major && two >= minor);
-}
-
-/** Returns the schema of a vendor's release that is at least `major.minor`. */
-function archive(example: string, major: number, minor: number) {
+/** Returns the schema of a vendor's release. */
+function archive(example: string, oldest: string) {
   const version = `a version such as ${example}`;
   return mapping(
     {
       version: text(/^\d+\.\d+\.\d+$/, version).refine(
-        (found) => isAtLeast(found, major, minor),
-        `${major}.${minor}.0 or newer`,
+        (found) => !isOlder(found, oldest),
+        `${oldest} or newer`,
       ),
       sha256: checksums,
     },
@@ -76,13 +71,13 @@ export type WorkAlerts = z.output<typeof workAlerts>;
 
 export const monitoring = feature({
   // The first release with long support that reads changed rules by itself.
-  prometheus: archive("3.13.7", 3, 5).meta({
+  prometheus: archive("3.13.7", "3.5.0").meta({
     description:
       "`{version, sha256: {x86_64, aarch64}}` of Prometheus, 3.5.0 or newer. Monitors download it from the vendor, or from your mirror if `p2p:mirror` is set.",
   }),
-  // The first release that can wait for every alert after its start.
-  alertmanager: archive("0.35.1", 0, 30).meta({
-    description: "The same for Alertmanager, 0.30.0 or newer.",
+  // Earlier releases let any web page in an operator's browser call their API.
+  alertmanager: archive("0.35.1", "0.34.2").meta({
+    description: "The same for Alertmanager, 0.34.2 or newer.",
   }),
   hosts: z
     .preprocess(

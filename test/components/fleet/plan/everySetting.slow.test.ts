@@ -14,7 +14,7 @@ const twoUrls = (start: string) => [`${start}/one`, `${start}/two`];
 
 const PATHS = { paths: { enabled: true }, identitySecret: TWO_SECRETS[0] };
 const TRANSFERS = { ...PATHS, transfers: true };
-const monitoring = { prometheus: pin("3.5.3"), alertmanager: pin("0.33.1") };
+const monitoring = { prometheus: pin("3.5.3"), alertmanager: pin("0.35.1") };
 const MONITORS = { ...PATHS, monitoring };
 const TAILNET = { tailnet: pin("1.102.2"), tailnetAuthKey: "tskey-auth-k1-one" };
 const NATS = { kind: "nats", nats: pin("2.10.29") };
