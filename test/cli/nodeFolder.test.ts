@@ -42,12 +42,11 @@ async function preview() {
   const settings = {
     inventory: file,
     probe: "off",
-    fleetSecret: SECRET,
-    paths: '{"enabled":true}',
+    identitySecret: SECRET,
   };
   pulumi.runtime.setAllConfig(
     Object.fromEntries(Object.entries(settings).map(([key, value]) => [`p2p:${key}`, value])),
-    ["p2p:fleetSecret"],
+    ["p2p:identitySecret"],
   );
   const registered = await startStrictMocks(
     (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, outputs: {} } }),
@@ -92,6 +91,7 @@ print(json.dumps({name: plistlib.load(open(name, "rb")) for name in sorted(glob.
     expect(jobs).toEqual({
       ...job("node", "team", "current"),
       ...job("forwarder", "team", "services/forwarder"),
+      ...job("copier", "team", "services/copier"),
       ...job("upkeep", "root", "services/upkeep"),
       ...job("loopback", "root", "services/loopback"),
     });

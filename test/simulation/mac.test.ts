@@ -40,6 +40,7 @@ it("sends the folder with each command, and nothing in a preview", async () => {
   const folder = expect.arrayContaining(["install.sh", "node.json"]) as unknown;
   expect(sent).toEqual([
     ["prepare", folder],
+    ["secrets", folder],
     ["activate", folder],
   ]);
   expect(calls()).toEqual([]);
@@ -66,8 +67,9 @@ it("calls a Mac that sleeps unreachable", async () => {
   expect([stack.states()["h1"], sent]).toEqual(["unreachable", []]);
 });
 
-it("is yellow while the leader refuses a host", async () => {
+it("is yellow while the leader refuses a host, with p2p:onboarding: manual", async () => {
   const stack = new SimulatedStack(["h1", "h2", "h3"]);
+  stack.settings = { onboarding: "manual" };
   await stack.up();
   stack.hosts.moreFacts = (name) => (name === "h1" ? { refusedWork: ["h3"] } : {});
   expect((await stack.up()).said).toMatch(

@@ -24,7 +24,7 @@ import { loadInventory } from "../../../hosts/inventory";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { inventoryOf } from "../../bench/syntheticInventory";
 import { fleet, root } from "../../cli/run";
-import { quietly, startStrictMocks } from "../mocks";
+import { IDENTITY_SECRET, quietly, startStrictMocks } from "../mocks";
 import { NO_SETTINGS } from "../noSettings";
 
 const NEWER = { version: "9.1.0", format: FORMAT + 1 };
@@ -65,7 +65,11 @@ describe("the version", () => {
 
 describe("a stack", () => {
   const host = { ssh_host: "192.0.2.1", ringrift_path: "/srv/r", p2p_enabled: true };
-  const args = { inventory: { p2p_voters: ["h1"], hosts: { h1: host } }, probe: false };
+  const args = {
+    inventory: { p2p_voters: ["h1"], hosts: { h1: host } },
+    probe: false,
+    identitySecret: IDENTITY_SECRET,
+  };
   const newer = { type: FLEET_TYPE, outputs: { writtenBy: NEWER, record: "packed otherwise" } };
   const start = (state: Record<string, unknown>) =>
     startStrictMocks((_, id, inputs) => ({ id, state: inputs }), true, undefined, state);

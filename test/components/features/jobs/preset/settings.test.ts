@@ -202,8 +202,8 @@ describe("fleet plan", () => {
     expect(text + JSON.stringify(presetJson(settings))).not.toContain("planted");
   });
 
-  it("keeps its format without the setting", () => {
-    const written = settingsOf(WRITTEN);
+  it("keeps its format without the preset", () => {
+    const written = settingsOf({ ...WRITTEN, ringrift: false });
     expect([renderPreset(written, 100), presetJson(written)]).toEqual(["", {}]);
   });
 });
