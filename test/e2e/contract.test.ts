@@ -196,14 +196,15 @@ for (const [title, start, obstacle] of [
       });
       const [probe, runPhase] = [hosts.probe.bind(hosts), hosts.runPhase.bind(hosts)];
       hosts.probe = (targets, options = {}) => {
-        target =
-          targets.find(({ name, request }) => name === "h2" && !request.daemonOnly) ?? target;
+        const whole = targets.filter(({ request }) => !request.daemonOnly && !request.check);
+        target = whole.find(({ name }) => name === "h2") ?? target;
         return probe(targets, options);
       };
       hosts.runPhase = async (connection, phase, stdin) => {
         const result = await runPhase(connection, phase, stdin);
         if (result.kind === "lost") answers.push(`${phase} lost`);
-        else if (result.verdict.node === "h2")
+        // The drain around a restart is not one of the host's commands.
+        else if (result.verdict.node === "h2" && phase !== "pending")
           answers.push([phase, result.verdict.outcome, ...(result.verdict.armed ?? [])].join(" "));
         return result;
       };
@@ -229,9 +230,13 @@ for (const [title, start, obstacle] of [
       expect(await up()).toEqual(["prepare ok firewall", "secrets ok", "activate ok"]);
       const { release, secrets, health, firewall } = await factsOfWorker();
       expect(release).toMatchObject({ good: release.current, requires: expect.any(String) });
-      expect(Object.values(secrets)).toEqual([
-        expect.objectContaining({ digest: release.requires, mode: "0600" }),
-      ]);
+      expect(secrets).toEqual({
+        [`/etc/ringrift/cluster-token-${release.requires?.slice(0, 8)}`]: expect.objectContaining({
+          digest: release.requires,
+          mode: "0600",
+        }),
+        "/etc/ringrift/node-identity.pem": expect.objectContaining({ mode: "0600" }),
+      });
       expect([health?.nodeId, firewall?.state]).toEqual(["h2", "intact"]);
       expect(await world.stack.pending()).toEqual([]);
     });
