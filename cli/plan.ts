@@ -28,7 +28,7 @@ interface PlanCommandOptions {
   readonly stack?: string;
 }
 
-const PLANNED = [...NETWORK, "controller", "env", "firewall", "identity", "shard"] as const;
+const PLANNED = [...NETWORK, "controller", "env", "firewall", "shard"] as const;
 
 export function planCommand(): Command {
   return new Command("plan")
@@ -171,7 +171,7 @@ function renderOpenRelays({ hosts }: FleetPlan, width: number): string[] {
   const ports = [...hosts.values()].flatMap((host) =>
     host.action === "deploy" && host.openRelay ? `${printable(host.name)}:${host.networkPort}` : [],
   );
-  const whom = "to any address, while p2p:identity is required".split(" ");
+  const whom = "to any address".split(" ");
   return ports.length === 0 ? [] : [renderList("  open       ", [...ports, ...whom], width)];
 }
 

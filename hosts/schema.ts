@@ -149,7 +149,7 @@ export const HOST_SCHEMA = {
     type: "integer, 1 to 1000000",
     default: "1",
     description:
-      "Raise it to give the node a new key and a new broker login, which revokes the old ones. Used with `p2p:identity` only. **New key.**",
+      "Raise it to give the node a new key and a new broker login, which revokes the old ones. **New key.**",
   }),
   p2p_methods: key(z.array(is.choice(PATH_KINDS)), {
     type: `list of ${PATH_KINDS.join(", ")}`,

@@ -130,9 +130,6 @@ export async function compareWith(
       `${base} does not have ${[...uncommitted].join(", ")}, so changes there are not shown.`,
     program.length > 0 &&
       `the program or the version of its packages differs in ${hostList(program, 4)}. Both sides are read with the installed p2p-fleet, so only a preview shows what that changes.`,
-    before?.declared.settings.identity === "both" &&
-      !before.sources.settings.get("identity") &&
-      `p2p:identity is not set at ${base}, and is assumed to be both there.`,
     after.declared.settings.limit.length > 0 &&
       "hosts outside p2p:limit are shown too, although up leaves them out.",
     after.sources.hasEnvironment && "settings from ESC environments are not read.",

@@ -2,8 +2,8 @@
 
 import {
   OFFER_RELAYS,
-  REQUIRE_CERTIFICATES,
   stepsToOpenRelay,
+  TURN_ON_FORWARDERS,
 } from "../../components/features/paths/firewall/droppedPaths";
 import { type RepairRecords } from "../../components/features/repair/records";
 import { brokerOf } from "../../components/fleet/settings/features/relay";
@@ -81,13 +81,18 @@ function source(situation: ProductionStack): Check {
 }
 
 function identity(situation: ProductionStack): Check {
-  const { hasIdentities, paths } = situation.settings;
-  if (hasIdentities && paths) return ok("identity", "every node has a certificate");
-  const mode = situation.names.includes("fleetSecret") ? "both" : "required";
-  const fix = [`${SET} --path p2p:paths.enabled true`, `${SET} p2p:identity ${mode}`];
+  const { hasIdentities, paths, sharedSecretSettings = [] } = situation.settings;
+  if (hasIdentities && paths && sharedSecretSettings.length === 0)
+    return ok("identity", "every node has a certificate");
+  const fix = [
+    ...sharedSecretSettings.map((name) => `pulumi config rm p2p:${name}`),
+    ...(paths ? [] : [`${SET} --path p2p:paths.enabled true`]),
+  ];
   return failed(
     "identity",
-    "nodes have no certificates, so a rented machine can act as any node",
+    hasIdentities && paths
+      ? "the stack still has settings for the shared secret, so up stops"
+      : "nodes have no certificates, so a rented machine can act as any node",
     commands(situation, ...fix, "fleet secrets", UP),
   );
 }
@@ -104,15 +109,13 @@ const SERVICES: Partial<Record<Outage, string>> = {
 
 /** Names every node that the outage of one service would cut off from the leader. */
 function outages(situation: ProductionStack): Check[] {
-  const { plan, settings, outputs } = situation;
-  const { firewall, relay, hasIdentities } = settings;
-  const mode = settings.identity ?? outputs.identity?.mode;
-  const requiresCertificates = hasIdentities === true && mode !== "both";
-  const fleet = { plan, firewall, broker: brokerOf(relay), requiresCertificates };
+  const { plan, settings } = situation;
+  const { firewall, relay, paths } = settings;
+  const fleet = { plan, firewall, broker: brokerOf(relay) };
   const opening = stepsToOpenRelay(relay, fleet);
   const hasServer = deployed(plan).some((host) => pathsTo(host, plan.methods).includes("direct"));
   const steps = [
-    ...(requiresCertificates ? [] : [REQUIRE_CERTIFICATES]),
+    ...(paths ? [] : [TURN_ON_FORWARDERS]),
     ...(opening.length > 0 ? [commands(situation, ...opening, UP)] : []),
   ];
   const canRelay = hasServer && plan.methods.includes("relay") && steps.length > 0;

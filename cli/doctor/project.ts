@@ -131,7 +131,7 @@ function missingSecret(text: string, values: SettingTexts, stack: string): Check
   const named = SECRETS.filter((secret) => text.includes(`p2p:${secret}`));
   const { create } = needsOf(values);
   const isRandom = named.some((name) => create.includes(name));
-  const set = `pulumi config set --secret p2p:${named[0] ?? "fleetSecret"}`;
+  const set = `pulumi config set --secret p2p:${named[0] ?? "identitySecret"}`;
   return failed("secrets", text, `${isRandom ? "npx fleet secrets" : set} --stack ${stack}`);
 }
 

@@ -116,7 +116,7 @@ export interface FleetStatus extends FleetRound {
   };
   /** Left out where no host is deployed. */
   readonly leader?: LeaderStatus;
-  /** Left out with `p2p:identity: off`. */
+  /** Left out if no node has a certificate. */
   readonly identity?: IdentityStatus;
   readonly cost?: FleetCost;
   /** Paths, relays and monitors that carry no requests, as in the recap. Left out where there are none. */

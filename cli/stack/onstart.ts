@@ -30,7 +30,7 @@ interface OnstartOptions {
 }
 
 /**
- * Returns the start script. If the provider sets variables and the fleet has no identities, the script depends only on
+ * Returns the start script. If the provider sets variables and the script only joins the tailnet, it depends only on
  * the settings, so it is available before the first run.
  * @throws UsageError
  */
@@ -38,7 +38,7 @@ export function startScript(options: OnstartOptions): string {
   const provider = providerOf(options);
   const isWhole = hasKeysInside(provider);
   const config = configOf(options.stack, isWhole);
-  const settings = settingsIn(config, [...NETWORK, "identity", "mirror", "selfProvisioning"]);
+  const settings = settingsIn(config, [...NETWORK, "mirror", "selfProvisioning"]);
   const { tailnet, mirror, paths, cloudflare, selfProvisioning } = settings;
   const entry = cloudflare && entryHostname(cloudflare);
   const tunnels =
@@ -47,18 +47,12 @@ export function startScript(options: OnstartOptions): string {
       : null;
   if (tailnet === null && !tunnels?.entry)
     throw new UsageError("the stack has no p2p:tailnet to join");
-  const hasIdentities = config.has(IDENTITY_SECRET) && settings.identity !== "off";
-  const entryPoints =
-    tunnels && hasIdentities ? { ...tunnels, client: joinClient(options.stack) } : tunnels;
+  const entryPoints = tunnels && { ...tunnels, client: joinClient(options.stack) };
   const login = mirrorVariable(settings);
   const download = { mirror, isMirrorPrivate: Object.keys(login).length > 0 };
   const keys = isWhole
     ? {
-        ...briefVariables(
-          provider,
-          options.stack,
-          keySecret(config, hasIdentities, settings.fleetId),
-        ),
+        ...briefVariables(provider, options.stack, keySecret(config, settings.fleetId)),
         ...login,
       }
     : {};
@@ -132,18 +126,13 @@ function joinClient(stack: string | undefined): string {
   const outputs = plainOutputs.pick({ guests: true }).safeParse(readFleetOutputs(stack)).data;
   if (outputs?.guests?.client) return outputs.guests.client;
   throw new UsageError(
-    "with p2p:identitySecret, the start script pins a client that the voters do not have yet",
+    "the start script pins a client that the voters do not have yet",
     "run pulumi up",
   );
 }
 
 /** Returns the secret that start keys are derived from. */
-function keySecret(
-  config: StackConfig,
-  hasIdentities: boolean,
-  fleetId: FleetId,
-): string | undefined {
-  if (!hasIdentities) return config.get("p2p:fleetSecret");
+function keySecret(config: StackConfig, fleetId: FleetId): string {
   const [first = ""] = linesOfFleet(config.get(IDENTITY_SECRET) ?? "", fleetId);
   return joinSecretOf(first);
 }
@@ -151,10 +140,10 @@ function keySecret(
 function briefVariables(
   provider: StartProvider,
   stack: string | undefined,
-  secret: string | undefined,
+  secret: string,
 ): Record<string, string> {
   const { P2P_START_KEY: key, ...rest } = variables(provider, stack);
-  if (!key || !secret) return rest;
+  if (!key) return rest;
   return { P2P_START_KEY: briefKey(key, secret, new Date()), ...rest };
 }
 

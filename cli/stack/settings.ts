@@ -165,7 +165,9 @@ export function loadStackContext(
 
 /** Returns the default settings, for a command that has only an inventory. */
 function withoutStack(file: string | undefined, controller: string | undefined): StackContext {
-  const { settings } = readSettings({ names: [], get: () => undefined });
+  // Its plan has no forwarders, so the defaults that need them do not apply.
+  const get = (name: string) => (name === "paths" ? '{"enabled": false}' : undefined);
+  const { settings } = readSettings({ names: [], get });
   return {
     stack: undefined,
     file: file ?? DEFAULT_INVENTORY,
@@ -215,8 +217,7 @@ export function withAssumedSecrets(values: StackFiles["values"]): string[] {
     return mistakes.length + missing.length + (settings.lacksIdentitySecret ? 1 : 0);
   };
   const names = [...values.keys()];
-  // The identity first, because it makes p2p:fleetSecret unnecessary.
-  for (const secret of ["identitySecret", ...SECRETS])
+  for (const secret of SECRETS)
     if (faultsWith([...names, secret]) < faultsWith(names)) names.push(secret);
   return names;
 }

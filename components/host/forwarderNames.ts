@@ -9,11 +9,3 @@ export const FORWARDER_SERVICE = "forwarder";
 export const SETTINGS = `${FORWARDER_FOLDER}/settings.json`;
 
 export const NODES = `${FORWARDER_FOLDER}/nodes.json`;
-
-export const FLEET_SECRET = "/etc/ringrift/fleet-secret";
-
-/**
- * Has the direct path's certificates and keys, one for each line of the secret. The forwarder finds it beside the
- * secret.
- */
-export const FLEET_CERTIFICATES = `${FLEET_SECRET}.pem`;

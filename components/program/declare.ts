@@ -144,10 +144,7 @@ function startOf(
   });
   const given = wanted.lacksIdentitySecret ? withoutForwarders(wanted) : wanted;
   const origin = { ...given.origin, inventoryText: read(given.inventory) };
-  // Only the state knows the mode of a fleet with both secrets and no setting. Most such fleets are migrating.
-  const isMigrating = given.fleetSecret && given.identitySecret && !("hosts" in lastOutputs);
-  const identity = given.identity ?? (isMigrating ? "both" : null);
-  const config = { ...given, identity, origin, scope: { ...TOP_LEVEL, lastOutputs } };
+  const config = { ...given, origin, scope: { ...TOP_LEVEL, lastOutputs } };
   const planned = planInventory(config);
   const shard = config.shard && { ...config.shard, voters: votersStack ?? null };
   return {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type Command } from "commander";
 import { parse } from "yaml";
 import { fleetCommand } from "../../cli/main";
-import { SECRETS } from "../../components/fleet/settings/secrets";
+import { SECRET_MEANINGS } from "../../components/fleet/settings/secrets";
 
 export interface CommandShape {
   /** With its parent commands: `fleet lab up`. */
@@ -33,7 +33,7 @@ export function publicSurface(root = process.cwd()): PublicSurface {
     commands: shapesOf(fleetCommand(), ""),
     settings: Object.fromEntries([
       ...settings,
-      ...SECRETS.map((name) => [name, "secret"]),
+      ...Object.keys(SECRET_MEANINGS).map((name) => [name, "secret"]),
     ]) as Record<string, string>,
     outputs: outputsOf(readFileSync(join(root, "bin", "program.d.ts"), "utf8")),
   };

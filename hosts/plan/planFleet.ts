@@ -50,7 +50,7 @@ export interface PlanOptions {
   readonly broker?: Broker;
   /** Holds `p2p:firewall`. Null turns the firewall off. @default on, open to the fleet only */
   readonly firewall?: FirewallSettings | null;
-  /** Nodes have certificates (`p2p:identity`). @default false */
+  /** Nodes have certificates. @default false */
   readonly hasIdentities?: boolean;
   /** `loadInventory` uses these in place of the keys in the file. @default none */
   readonly pathKeys?: PathKeys;

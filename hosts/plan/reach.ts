@@ -10,8 +10,6 @@ export interface Network {
   readonly plan: FleetPlan;
   readonly firewall: FirewallSettings | null;
   readonly broker: Broker | null;
-  /** Is true with `p2p:identity: required`. Only then does an open relay accept connections from any address. */
-  readonly requiresCertificates: boolean;
   /** Says whether `p2p:firewall.allow` is known to admit one host at another. @default it is not */
   readonly isAllowed?: (from: DeployHostPlan, to: DeployHostPlan) => boolean;
 }
@@ -36,10 +34,7 @@ function hasKnownSource(from: DeployHostPlan, to: DeployHostPlan, plan: FleetPla
 export function isDropped(from: DeployHostPlan, to: DeployHostPlan, network: Network): boolean {
   // Rented containers lack the privilege to set firewall rules, so they have none.
   if (from === to || to.container || !hasFirewall(to, network.firewall)) return false;
-  const acceptsAnySource = to.openRelay && network.requiresCertificates;
-  return (
-    !acceptsAnySource && !hasKnownSource(from, to, network.plan) && !network.isAllowed?.(from, to)
-  );
+  return !to.openRelay && !hasKnownSource(from, to, network.plan) && !network.isAllowed?.(from, to);
 }
 
 /** Returns whether one host can connect to another without a relay. */

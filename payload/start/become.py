@@ -49,7 +49,7 @@ def with_itself(bundle, name):
     other = next((other for other, one in nodes.items() if one["number"] == number and other != name), None)
     if other:
         raise ValueError("the number of %s is that of %s: add it to the inventory with another p2p_number" % (name, other))
-    nodes.setdefault(name, {"number": number, "port": bundle["port"], **({"role": "guest"} if bundle.get("guest") else {})})
+    nodes.setdefault(name, {"number": number, "port": bundle["port"], "role": "guest"})
     # Until the inventory has it, no run tells it of later nodes; who answers at the entry does.
     fleet["learn"] = bool(fleet.get("entry"))
     return dict(bundle["contents"], **{bundle["nodes"]: json.dumps(fleet)}), number

@@ -1,4 +1,4 @@
-# Runs in a rented machine's boot script, to join a fleet that uses mutual TLS. It downloads the
+# Runs in a rented machine's boot script, to join a fleet. It downloads the
 # join client from a voter, over the tailnet or the voters' shared tunnel URL (the "entry"), and
 # runs the client if it has the pinned SHA-256. It retries until a voter admits the machine. The
 # arguments are the node's name, the entry, the port, a CA file and the SHA-256. Vast.ai limits the
@@ -18,8 +18,8 @@ from concurrent import futures
 from typing import Any
 
 node, entry, port, authority, pin = sys.argv[1:]
-# Standard input holds KEY_NAME:KEY:CLOUDFLARE_ACCESS_ID:CLOUDFLARE_ACCESS_SECRET. If p2p:identity
-# is `both`, a second KEY_NAME:KEY follows, and this script joins with that one.
+# Standard input holds KEY_NAME:KEY:CLOUDFLARE_ACCESS_ID:CLOUDFLARE_ACCESS_SECRET. In a key that
+# 0.13.0 printed during a migration, a second KEY_NAME:KEY follows, and that one counts.
 fields = sys.stdin.read().strip().split(":")
 context = ssl.create_default_context()
 if os.path.exists(authority):

@@ -129,7 +129,7 @@ describe("a stack in Pulumi Cloud", () => {
       0,
       expect.stringContaining("with the files alone"),
     ]);
-    expect(read("report.md")).not.toMatch(/identitySecret|fleetSecret/);
+    expect(read("report.md")).not.toMatch(/identitySecret/);
     write("Pulumi.prod.yaml", `${IMPORT}${NEEDS_SECRET}  p2p:inventory: other.yaml\n`);
     expect((await fleet("check", without)).code).toBe(0);
     const { code, stderr } = await fleet("enable esc-host", without);

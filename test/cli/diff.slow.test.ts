@@ -256,13 +256,13 @@ it.each([".git/credentials.json", "ignored.json", "link.json"])(
   },
 );
 
-it("shows the port that opens when a migrating fleet requires identities, also with an encrypted zone", () => {
+it("shows the port that opens with the relay, also with an encrypted zone", () => {
   const older = {
-    "p2p:fleetSecret": { secure: "v1:fleet" },
+    "p2p:relay": "on",
     "p2p:cloudflare": { ...SETTINGS["p2p:cloudflare"], zone: { secure: "v1:zone" } },
   };
   writeSettings(older);
-  git("commit", "-am", "Keep the fleet's secret");
-  writeSettings({ ...older, "p2p:identity": "required" });
-  expect(diff().join("\n")).toMatch(/firewall.*\+tcp:8779[^]*assumed to be both/);
+  git("commit", "-am", "Close the relay");
+  writeSettings({ ...older, "p2p:relay": "open" });
+  expect(diff().join("\n")).toMatch(/firewall.*\+tcp:8779/);
 });

@@ -11,7 +11,7 @@ hosts:
 `.replace("p2p_number: 1,", "p2p_number: 1, relay_capable: true,");
 const SHA = "a".repeat(64);
 const STACK = `config:
-  p2p:fleetSecret: {secure: AAABAA}
+  p2p:identitySecret: {secure: AAABAA}
   p2p:cloudflare:
     accountId: 0123456789abcdef0123456789abcdef
     zone: example.com

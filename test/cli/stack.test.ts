@@ -85,14 +85,14 @@ Pulumi.bad.yaml: p2p:maxParalel: there is no such setting (did you mean "maxPara
   it("reports missing secrets, and patterns that match no host", async () => {
     write(
       "Pulumi.short.yaml",
-      "config:\n  p2p:requireAuth: true\n  p2p:fleetSecret: planted\n  p2p:limit: hub,gpu-*\n",
+      "config:\n  p2p:requireAuth: true\n  p2p:identitySecret: planted\n  p2p:limit: hub,gpu-*\n",
     );
     const { code, stderr } = await here("check", "-q", "-s", "short");
     expect([code, stderr.split("\n")]).toEqual([
       1,
       [
         "Pulumi.short.yaml: p2p:requireAuth: needs p2p:clusterToken, or the daemons would not start",
-        "Pulumi.short.yaml: p2p:fleetSecret: is not encrypted in the stack's settings; replace it: pulumi config set --secret p2p:fleetSecret",
+        "Pulumi.short.yaml: p2p:identitySecret: is not encrypted in the stack's settings; replace it: pulumi config set --secret p2p:identitySecret",
         'Pulumi.short.yaml: p2p:limit: "gpu-*" matches no host',
         "",
       ],

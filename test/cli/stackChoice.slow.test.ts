@@ -17,7 +17,7 @@ hosts:
   h3: {ssh_host: 192.0.2.3, p2p_enabled: true, ringrift_path: ~/r/ai-service}
 `;
 const PROD = `config:
-  p2p:fleetSecret: {secure: "v1:AAAA:AAAA"}
+  p2p:identitySecret: {secure: "v1:AAAA:AAAA"}
   p2p:tailnet: {version: 1.102.2, sha256: {x86_64: ${"a".repeat(64)}}}
 `;
 const ONLY = "stack: prod (the only one)\n";

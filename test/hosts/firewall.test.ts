@@ -150,7 +150,7 @@ hosts:
     ["a relay without a firewall", nats, { hosts: { a: "off" } }, []],
     ["the forwarders as relays", { kind: "own" }, {}, []],
   ])("with %s", (_case, relay, firewall, paths) => {
-    const stack = { relay, firewall, paths: { enabled: true }, fleetSecret: "a secret" };
+    const stack = { relay, firewall, paths: { enabled: true }, identitySecret: "a secret" };
     const values = new Map(Object.entries(stack));
     const { settings } = readSettings({
       names: [...values.keys()],

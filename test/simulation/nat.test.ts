@@ -50,12 +50,14 @@ describe("p2p:relay: open", () => {
     });
   });
 
-  it("closes the port again when the fleet's secret would count", async () => {
+  it("closes the port again when the relay is no longer open", async () => {
     const stack = team({ open: true });
     expect((await stack.preview()).said).toContain("port 8779 open to any address");
     await stack.up();
-    Object.assign(stack.settings, { identity: "both", fleetSecret: "f".repeat(40) });
-    expect((await stack.preview()).said).toContain("by their certificates, require certificates");
+    Object.assign(stack.settings, { relay: "on" });
+    expect((await stack.preview()).said).toContain(
+      "by their certificates, run `pulumi config set p2p:relay open`",
+    );
     await stack.up();
     expect(openPorts(stack)).toEqual([]);
   });

@@ -38,11 +38,6 @@ describe("a change that takes the last path", () => {
     ["a closed relay", "p2p:relay", set({ relay: "on" })],
     ["no relay", "p2p:relay", set({ relay: "off" })],
     [
-      "optional certificates",
-      "p2p:identity",
-      set({ identity: "both", fleetSecret: "f".repeat(40) }),
-    ],
-    [
       "hosts that refuse to relay",
       "the inventory's relays or methods",
       () => ["h2", "h3", "w2"].map((name) => stack.edit(name, { relay_capable: false })),

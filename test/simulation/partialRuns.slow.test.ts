@@ -1,14 +1,13 @@
 /** A run on some hosts takes nothing from the others. test/e2e/partialRuns.test.ts does the same with tunnels. */
 
 import { engineEnvironment } from "../../components/fleet/common/engineCommand";
-import { FLEET_SECRET, NODES } from "../../components/host/forwarderNames";
+import { NODES } from "../../components/host/forwarderNames";
 import { fingerprintOf } from "../../lab/simulation/facts";
-import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 const secret = (digit: number): string => `${digit}f3c`.repeat(4) + "0123456789abcdef".repeat(3);
 const IDENTITY = { paths: { enabled: true }, identitySecret: secret(1) };
-const SHARED = { paths: { enabled: true }, fleetSecret: "the first secret of the fleet" };
 
 let stack: SimulatedStack;
 
@@ -56,17 +55,11 @@ describe("a run that leaves out h5", () => {
   });
 
   it.each([
-    ["p2p:identity or its secret changes", IDENTITY, { identitySecret: secret(2) }, LIMIT],
-    [
-      "the former p2p:fleetSecret is dropped",
-      SHARED,
-      { fleetSecret: "another secret of the fleet" },
-      TARGET,
-    ],
-    ["p2p:paths is turned off", SHARED, { paths: { enabled: false } }, EXCLUDE],
+    ["the nodes' certificates change", IDENTITY, { identitySecret: secret(2) }, LIMIT],
+    ["the forwarders are turned off", IDENTITY, { paths: { enabled: false } }, EXCLUDE],
     [
       "switch their cluster token together",
-      { clusterToken: "first-token" },
+      { ...NO_FORWARDERS, clusterToken: "first-token" },
       { requireAuth: true },
       TARGET,
     ],
@@ -79,13 +72,6 @@ describe("a run that leaves out h5", () => {
     await stack.up();
     expect(await stack.pending()).toEqual([]);
   });
-});
-
-it("gives some hosts a new secret of the fleet while the former one stays valid", async () => {
-  await install(SHARED);
-  stack.settings["fleetSecret"] = `${SHARED.fleetSecret}\nthe second secret of the fleet`;
-  expect((await stack.up({ P2P_LIMIT: "h4" })).said).not.toContain("complete run");
-  expect(stack.hosts.host("h4").text(FLEET_SECRET)).toContain("second");
 });
 
 it("revokes a retired host that the run includes", async () => {

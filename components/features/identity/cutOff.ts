@@ -1,4 +1,4 @@
-/** Finds the nodes that are locked out when a run makes certificates required, or drops a root certificate. Pure. */
+/** Finds the nodes that are locked out when a run first requires certificates, or drops a root certificate. Pure. */
 
 import { type IdentityState } from "../../fleet/state/identity";
 import { hostList } from "../../shared/hostList";
@@ -6,7 +6,7 @@ import { type NodeEntries, isReady, type SeenForwarders } from "./members";
 
 export interface IdentityChange {
   readonly last: Pick<IdentityState, "mode" | "roots" | "nodes"> | undefined;
-  readonly next: Pick<IdentityState, "mode" | "roots" | "nodes">;
+  readonly next: Pick<IdentityState, "roots" | "nodes">;
   /** This stack's hosts on which a daemon was installed, and which have not left. */
   readonly running: readonly string[];
   /** Hosts that get their certificate in this run, or have it. */
@@ -20,7 +20,7 @@ const SHOWN = 20;
 export function cutOffNodes(change: IdentityChange): string[] {
   const { last, next, running, supplied, seen } = change;
   const dropsRoot = last?.roots.some((root) => !next.roots.includes(root)) === true;
-  if (next.mode !== "required" || (last?.mode === "required" && !dropsRoot)) return [];
+  if (last?.mode === "required" && !dropsRoot) return [];
   const isAccepted = (name: string): boolean => {
     const identity = seen.get(name)?.paths?.identity;
     // It got a certificate in an earlier run and still cannot use it, for example because its Python lacks TLS 1.3.
@@ -45,10 +45,10 @@ function isListed(nodes: NodeEntries, name: string, fingerprint: string | null):
 
 export function describeCutOff(names: readonly string[], isPreview: boolean): string {
   const verb = isPreview ? "up would cut off" : "this run cuts off";
-  return `p2p:identity required: ${verb} nodes that are not known to have a certificate that works: ${hostList(names, SHOWN)}`;
+  return `${verb} nodes that are not known to have a certificate that works: ${hostList(names, SHOWN)}`;
 }
 
-/** Returns whether a forwarder answers that knows only the fleet's secret. */
+/** Returns whether a forwarder of an earlier release answers that knows only the shared secret. */
 export function hasOldForwarders(seen: SeenForwarders): boolean {
   return [...seen.values()].some((facts) => facts?.paths?.error === null && !facts.paths.identity);
 }
@@ -56,15 +56,15 @@ export function hasOldForwarders(seen: SeenForwarders): boolean {
 /** Returns a warning if changed and unchanged hosts cannot talk to each other while the run lasts. */
 export function splitWarning(
   last: IdentityChange["last"],
-  next: Pick<IdentityState, "mode" | "roots"> | undefined,
+  next: Pick<IdentityState, "roots"> | undefined,
   seen: SeenForwarders,
 ): string | undefined {
   const split = "daemons lose each other until every host has been changed";
   if (next === undefined)
-    return last === undefined ? undefined : `p2p:identity is off now: ${split}`;
+    return last === undefined ? undefined : `the forwarders are turned off: ${split}`;
   if (last === undefined) {
-    return hasOldForwarders(seen) && next.mode === "required"
-      ? `p2p:identity goes from off to required: ${split}; to avoid that, run up with both first`
+    return hasOldForwarders(seen)
+      ? `the forwarders go from the shared secret to certificates: ${split}`
       : undefined;
   }
   const [before = "", after = ""] = [last.roots[0], next.roots[0]];

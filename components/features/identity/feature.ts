@@ -8,7 +8,7 @@ import { openAuthorities } from "./resources/authorities";
 import { FleetIdentity } from "./resources/fleetIdentity";
 import { rentedVotersWarning, workerRelaysWarning } from "./warnings";
 
-/** Finds this feature's run in another feature's argument `before`. It is undefined with `p2p:identity: off`. */
+/** Finds this feature's run in another feature's argument `before`. It is undefined without forwarders. */
 export function identityOf(runs: readonly FeatureRun[]): FleetIdentity | undefined {
   return runs.find((run) => run instanceof FleetIdentity);
 }
@@ -16,17 +16,17 @@ export function identityOf(runs: readonly FeatureRun[]): FleetIdentity | undefin
 export const identityFeature: Feature = async (start, before = []) => {
   const trust = await openAuthorities(start);
   const warnings =
-    trust.mode === "off"
+    trust === undefined
       ? [splitWarning(start.previous.identity, undefined, new Map())]
       : [rentedVotersWarning(start.shardPlan), workerRelaysWarning(start.plan)];
   for (const warning of start.config.state === "present" ? warnings : [])
     if (warning !== undefined) warn(warning);
-  if (trust.mode === "off") return withoutIdentity(start);
+  if (trust === undefined) return withoutIdentity(start);
   return FleetIdentity.open(start, trust, () => isChangeHeld(before));
 };
 identityFeature.needs = [membershipFeature];
 
-/** Runs the feature with identities off. It holds a partial run that turns them off, which would cut off the other hosts. */
+/** Runs the feature without forwarders. It holds a partial run that turns them off, which would cut off the other hosts. */
 function withoutIdentity({ config, previous: { identity }, partial }: RunStart): FeatureRun {
   if (!identity || config.fromVoters) return {};
   const outputs = () => Promise.resolve({ identity });
@@ -34,7 +34,7 @@ function withoutIdentity({ config, previous: { identity }, partial }: RunStart):
   if (config.state === "absent") return { outputs };
   if (!partial.isPartial) return {};
   return {
-    register: (tasks) => Promise.resolve(partial.holdAll("p2p:identity is turned off", tasks)),
+    register: (tasks) => Promise.resolve(partial.holdAll("the forwarders are turned off", tasks)),
     outputs,
   };
 }

@@ -25,16 +25,13 @@ export function linesOfFleet(text: string, fleetId: FleetId): string[] {
 }
 
 /** Returns why the secret cannot be used, without quoting it. */
-export function whyUnusableSecret(text: string, fleetSecret = ""): string | undefined {
+export function whyUnusableSecret(text: string): string | undefined {
   const lines = secretLines(text);
   if (lines.length === 0) return "it is blank";
   if (lines.length > 2) return "it has more than two lines";
   if (lines.some((line) => line.length < MIN_SECRET_LENGTH))
     return `it has fewer than ${MIN_SECRET_LENGTH} characters, and can be guessed`;
-  const onHosts = secretLines(fleetSecret);
-  return lines.some((line) => onHosts.includes(line))
-    ? "it is the same as p2p:fleetSecret, which is on every host"
-    : undefined;
+  return undefined;
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import { isGone } from "../../../hosts/plan/action";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type ActiveMode } from "../../fleet/state/identity";
 import { type NodeEntry, type Role } from "../../fleet/state/nodes/list";
 import { type Facts } from "../../host/facts";
 
@@ -12,7 +11,6 @@ export type SeenForwarders = ReadonlyMap<string, Pick<Facts, "paths"> | undefine
 export type NodeEntries = Readonly<Record<string, NodeEntry>>;
 
 export interface MemberOptions {
-  readonly mode: ActiveMode;
   readonly plan: FleetPlan;
   /** The fingerprints of each deployed host: that of its own certificate, then that under the other root. */
   readonly fingerprints: ReadonlyMap<string, readonly string[]>;
@@ -20,7 +18,6 @@ export interface MemberOptions {
   readonly formerLeaders: readonly string[];
   /** The last run's entries. */
   readonly last: NodeEntries;
-  readonly seen: SeenForwarders;
   /** The hosts that the run leaves out. They keep their certificates and routes. @default none */
   readonly leftOut?: readonly string[];
 }
@@ -32,18 +29,13 @@ export interface MemberOptions {
 export function withIdentities(routes: NodeEntries, options: MemberOptions): NodeEntries {
   const { plan, last, leftOut = [] } = options;
   const kept = keptEntries(plan, last, leftOut);
-  const isTlsOnly = tlsOnlyRule(options);
   const names = [...new Set([...plan.hosts.keys(), ...kept.keys()])];
   const entries = names.flatMap((name): [string, NodeEntry][] => {
     const host = plan.hosts.get(name);
     const entry = host?.action === "deploy" ? routes[name] : kept.get(name);
     if (entry === undefined) return [];
     const identity = host?.action === "deploy" ? identityOf(host, options) : {};
-    const wanted = {
-      ...entry,
-      ...identity,
-      tlsOnly: isTlsOnly(name) ? (true as const) : undefined,
-    };
+    const wanted = { ...entry, ...identity, tlsOnly: true as const };
     return [[name, leftOut.includes(name) ? asInstalled(wanted, last[name]) : wanted]];
   });
   return Object.fromEntries(entries);
@@ -121,22 +113,4 @@ export function keyGenerations(
 export function isReady(facts: Pick<Facts, "paths"> | undefined): boolean | undefined {
   const paths = facts?.paths;
   return !paths || paths.error !== null ? undefined : paths.identity?.ready === true;
-}
-
-/**
- * Returns a test for whether a node uses only TLS. In the mode `both`, it gives up the old protocol once it and its
- * peers are ready, and then keeps to that.
- */
-function tlsOnlyRule({ mode, plan, last, seen }: MemberOptions): (name: string) => boolean {
-  if (mode === "required") return () => true;
-  // Such a forwarder obeys `tlsOnly`, and could then talk to nobody.
-  const isOneStuck = [...seen.values()].some((facts) => facts?.paths?.identity?.ready === false);
-  return (name) => {
-    const ready = isReady(seen.get(name));
-    if (last[name]?.tlsOnly) return ready !== false;
-    const host = plan.hosts.get(name);
-    if (host?.action !== "deploy" || ready !== true || isOneStuck) return false;
-    const probed = host.peers.filter((peer) => seen.has(peer));
-    return probed.every((peer) => isReady(seen.get(peer)) ?? last[peer]?.tlsOnly);
-  };
 }

@@ -27,7 +27,7 @@ export interface ListReach {
 export interface ListChange {
   readonly plan: FleetPlan;
   readonly last: Pick<IdentityState, "nodes"> | undefined;
-  readonly next: Pick<IdentityState, "mode" | "nodes">;
+  readonly next: Pick<IdentityState, "nodes">;
   readonly reach: ListReach;
   /** In a stack without the voters: the one that has them. `last` is that stack's then. */
   readonly votersStack?: string | undefined;
@@ -68,9 +68,7 @@ function revocationNotices({ plan, last, next, reach }: ListChange): Notice[] {
     reach.missed.length === 0
       ? ""
       : `; these hosts learn it from a voter, within a minute of reaching one: ${names(reach.missed)}`;
-  const oldSecret =
-    next.mode === "both" ? "; p2p:fleetSecret stays valid until p2p:identity is required" : "";
-  return [note(`revoked certificates: ${names(revoked)}${later}${oldSecret}`)];
+  return [note(`revoked certificates: ${names(revoked)}${later}`)];
 }
 
 function shardNotices({ last, next }: ListChange, stack: string): Notice[] {

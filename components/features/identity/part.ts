@@ -1,6 +1,5 @@
 /** A host's identity: its key and certificate, and the roots that it trusts. */
 
-import { type ActiveMode } from "../../fleet/state/identity";
 import { BASE } from "../../host/names";
 
 /** The node's key, then its certificate. */
@@ -8,7 +7,6 @@ export const IDENTITY_FILE = "/etc/ringrift/node-identity.pem";
 export const ROOTS = `${BASE}/paths/roots.pem`;
 
 export interface HostIdentity {
-  readonly mode: ActiveMode;
   /** The trusted roots in PEM. */
   readonly roots: string;
   /** Text of IDENTITY_FILE; null for a machine that is not in the inventory yet. */

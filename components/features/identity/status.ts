@@ -1,4 +1,4 @@
-/** Identities in `fleet status`: who still depends on the fleet's secret, whose list is old, and what was refused. Pure. */
+/** Identities in `fleet status`: who lacks a certificate, whose list is old, and what was refused. Pure. */
 
 import { plural } from "../../fleet/common/amounts";
 import { type IdentityFact } from "../../host/facts/identity";
@@ -14,7 +14,7 @@ export interface Straggler {
 export type CertificateRefusal = IdentityFact["refusals"][number] & { readonly host: string };
 
 export interface IdentityStatus {
-  /** `required` only if every forwarder that answered requires certificates. */
+  /** `both` while a forwarder of an earlier release still accepts the shared secret. */
   readonly mode: "both" | "required";
   /** Nodes that cannot use mutual TLS, sorted. */
   readonly stragglers: readonly Straggler[];

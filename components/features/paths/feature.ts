@@ -1,10 +1,7 @@
 /** Installs a path forwarder on every host, and remembers the numbers of nodes that have left. */
 
 import { type Feature } from "../../fleet/run/hooks";
-import { replacesSecret } from "../../fleet/run/leftOut";
-import { type Task } from "../../fleet/run/task";
 import { rememberLeft } from "../../fleet/state/nodes/numbers";
-import { FLEET_SECRET } from "../../host/forwarderNames";
 import { identityOf, identityFeature } from "../identity/feature";
 import { guestsHead } from "../rentals/guestList";
 import { planGuests } from "../rentals/resources/guests";
@@ -12,10 +9,10 @@ import { missingUrlsOf, tunnelsFeature } from "../tunnels/feature";
 import { openPaths } from "./resources";
 
 export const pathsFeature: Feature = async (start, before = []) => {
-  const { config, plan, inventory, previous, partial, now } = start;
+  const { config, plan, inventory, previous, now } = start;
   const identity = identityOf(before);
   const guests = guestsHead((await planGuests(start)).guests);
-  const paths = await openPaths(config, plan, inventory, previous, now, {
+  const paths = openPaths(config, plan, inventory, previous, now, {
     identity,
     guests,
     missingUrls: () => missingUrlsOf(before),
@@ -24,20 +21,8 @@ export const pathsFeature: Feature = async (start, before = []) => {
     ...paths,
     // The tunnels have published their names by now, and may have failed to.
     publish: () => Promise.resolve(paths.revise?.() ? "revised" : undefined),
-    register: (tasks) =>
-      Promise.resolve(
-        partial.splits(tasks, dropsFleetSecret)
-          ? partial.holdAll("the former p2p:fleetSecret is dropped", tasks)
-          : tasks,
-      ),
     // This is recorded even without forwarders, so that no number is reused once they are turned on.
     outputs: () => Promise.resolve({ leftNumbers: rememberLeft(plan, previous, now) }),
   };
 };
 pathsFeature.needs = [tunnelsFeature, identityFeature];
-
-/** Returns whether the task makes the former fleet secret invalid. A secret of two lines keeps it valid. */
-function dropsFleetSecret(task: Task): boolean {
-  const file = task.secrets?.spec.files.find(({ path }) => path === FLEET_SECRET);
-  return replacesSecret(task, FLEET_SECRET) && !file?.content.trim().includes("\n");
-}

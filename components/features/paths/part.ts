@@ -3,19 +3,11 @@
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type PathsSettings } from "../../fleet/settings/features/paths";
 import { sha256 } from "../../host/digest";
-import {
-  FORWARDER_FOLDER,
-  FORWARDER_SERVICE,
-  SETTINGS,
-  NODES,
-  FLEET_SECRET,
-  FLEET_CERTIFICATES,
-} from "../../host/forwarderNames";
+import { FORWARDER_FOLDER, FORWARDER_SERVICE, SETTINGS, NODES } from "../../host/forwarderNames";
 import { EMPTY_PART, plain, staged } from "../../host/hostPart";
 import { CLUSTER_TOKEN, RELEASE_FILE, toolPath, VENV_PYTHON } from "../../host/names";
 import { type HostPart, type Tool } from "../../host/spec";
 import { type HostIdentity, IDENTITY_FILE, ROOTS } from "../identity/part";
-import { type KeyedText } from "../relay/part";
 import { forwarderProgram } from "./forwarder";
 
 export const FORWARDER = `${FORWARDER_FOLDER}/forwarder.py`;
@@ -25,17 +17,11 @@ export interface PartOptions {
   readonly settings: PathsSettings;
   /** The list of nodes as text. */
   readonly nodes: string;
-  /** The fleet's secret and its certificates; null with `p2p:identity: required`. */
-  readonly secret: KeyedText | null;
-  readonly certificates: KeyedText | null;
-  /** @default `p2p:identity: off` */
-  readonly identity?: HostIdentity | undefined;
+  readonly identity: HostIdentity;
   /** The host's tailnet networking; `none` omits that path. */
   readonly tailnet: "none" | "tun" | "userspace";
   /** Path on the host of the file with the tunnels' Access headers; null: there are none. */
   readonly accessFile: string | null;
-  /** Access headers for the entry of another mesh, if they are not the tunnels' own. @default null */
-  readonly access?: KeyedText | null;
   /** Path on the host of the file with its logins at brokers; null if no relay is a broker. @default null */
   readonly brokersFile?: string | null;
   /** Wheels with which it speaks to those brokers. @default none */
@@ -52,19 +38,23 @@ export interface PartOptions {
  */
 export function forwarderPart(host: DeployHostPlan, options: PartOptions): HostPart {
   const user = host.connection.user;
-  const { access, accessFile, identity, libraries = [] } = options;
-  const secret = (path: string, file: KeyedText | null | undefined) =>
-    file ? [{ path, content: file.text, digest: file.digest, owner: user }] : [];
-  const own = secret(IDENTITY_FILE, identity?.own);
-  const shared = secret(FLEET_SECRET, options.secret);
-  // With an identity the service does not name the fleet's secret, so that removing it causes no restart.
-  const awaited = own.length > 0 ? own : shared;
+  const { identity, libraries = [] } = options;
+  const own = identity.own
+    ? [
+        {
+          path: IDENTITY_FILE,
+          content: identity.own.text,
+          digest: identity.own.digest,
+          owner: user,
+        },
+      ]
+    : [];
   return {
     ...EMPTY_PART,
     tools: libraries,
     files: [
       staged(FORWARDER, forwarderProgram()),
-      ...(identity ? [plain(ROOTS, identity.roots, "root")] : []),
+      plain(ROOTS, identity.roots, "root"),
       plain(SETTINGS, renderSettings(host, options), "root"),
       staged(NODES, options.nodes),
       // Creates the folder that the forwarder writes to, because it may not run as root.
@@ -90,7 +80,7 @@ export function forwarderPart(host: DeployHostPlan, options: PartOptions): HostP
         user,
         tools: libraries.map(({ name }) => name),
         files: [FORWARDER],
-        secrets: Object.fromEntries(awaited.map(({ path, digest }) => [path, digest])),
+        secrets: Object.fromEntries(own.map(({ path, digest }) => [path, digest])),
         ready: { url: `http://127.0.0.1:${options.settings.adminPort}/ready` },
         readySeconds: 30,
         cutsOff: false,
@@ -98,12 +88,7 @@ export function forwarderPart(host: DeployHostPlan, options: PartOptions): HostP
         restartSeconds: 1,
       },
     ],
-    secrets: [
-      ...shared,
-      ...secret(FLEET_CERTIFICATES, options.certificates),
-      ...own,
-      ...(accessFile ? secret(accessFile, access) : []),
-    ],
+    secrets: own,
   };
 }
 
@@ -114,7 +99,6 @@ export function forwarderContents({ nodes }: Pick<PartOptions, "nodes">): [strin
 
 function renderSettings(host: DeployHostPlan, options: PartOptions): string {
   const { inboundPort, adminPort, socks, caFile, ...timing } = options.settings;
-  const { identity } = options;
   const own = {
     node: host.name,
     daemonPort: host.port,
@@ -122,8 +106,8 @@ function renderSettings(host: DeployHostPlan, options: PartOptions): string {
     adminPort,
     tailnet: options.tailnet,
     ...(options.tailnet === "userspace" ? { socks } : {}),
-    ...(options.secret ? { secretFile: FLEET_SECRET } : {}),
-    ...(identity ? { identity: { mode: identity.mode, file: IDENTITY_FILE, roots: ROOTS } } : {}),
+    // A forwarder of 0.13.0 reads these settings until it is restarted, and demands the mode.
+    identity: { mode: "required", file: IDENTITY_FILE, roots: ROOTS },
     releaseFile: RELEASE_FILE,
     tokenPrefix: CLUSTER_TOKEN,
     ...(options.accessFile === null ? {} : { accessFile: options.accessFile }),

@@ -3,7 +3,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { keyedSecret } from "../../fleet/resources/secretText";
 import { type FleetConfig } from "../../fleet/run/fleetConfig";
 import { type PreviousRun } from "../../fleet/run/previousRun";
 import { brokerOf } from "../../fleet/settings/features/relay";
@@ -18,7 +17,6 @@ import { libraryTools } from "../relay/libraries";
 import { RELAY_LOGINS } from "../relay/part";
 import { ACCESS_TOKEN } from "../tunnels/part";
 import { planTunnels } from "../tunnels/plan";
-import { certificatesOf } from "./certificates";
 import { forwarderContents, forwarderPart } from "./part";
 
 export interface FleetPaths {
@@ -30,7 +28,7 @@ export interface FleetPaths {
   revise?(): boolean;
 }
 
-/** Who is admitted; empty with `p2p:identity: off`. */
+/** Who is admitted; empty without forwarders. */
 export interface Admission {
   readonly identity?: FleetIdentity | undefined;
   /** The list's `guests`. */
@@ -47,16 +45,16 @@ export class NumberError extends pulumi.RunError {}
  * @param now ISO 8601
  * @throws NumberError if a number is or was another node's, because daemons would confuse the two
  */
-export async function openPaths(
+export function openPaths(
   config: FleetConfig,
   plan: FleetPlan,
   { fleet }: Pick<Inventory, "fleet">,
   previous: Pick<PreviousRun, "numbers" | "leftNumbers" | "leader">,
   now: string,
   { identity, guests, missingUrls = () => [] }: Admission = {},
-): Promise<FleetPaths> {
-  const { paths: settings, fleetSecret, joinAccess } = config;
-  if (!settings || !(fleetSecret || identity)) return { part: () => undefined, staged: new Map() };
+): FleetPaths {
+  const { paths: settings } = config;
+  if (!settings || !identity) return { part: () => undefined, staged: new Map() };
   const reused = reusedNumbers(plan, previous, now);
   if (reused.length > 0) throw new NumberError(reused.join("\n"));
   const known = {
@@ -71,17 +69,13 @@ export async function openPaths(
   const staged = new Map<string, string>();
   const render = () => {
     const routes = withoutUrls(planned, missingUrls());
-    const list = identity?.complete({ ...routes, head: { ...routes.head, guests } }) ?? routes;
+    const list = identity.complete({ ...routes, head: { ...routes.head, guests } });
     const texts = { nodes: formatNodes(list, false), learning: formatNodes(list, true) };
     for (const nodes of Object.values(texts))
       for (const [digest, text] of forwarderContents({ nodes })) staged.set(digest, text);
     return texts;
   };
   let lists = render();
-  const shared = await sharedSecrets(identity?.mode === "required" ? undefined : fleetSecret);
-  // A fleet with its own tunnels has its own token for the entry.
-  const ownAccess = config.cloudflare?.access ?? null;
-  const access = ownAccess || !joinAccess ? null : await secretOf(joinAccess, "p2p entry access");
   return {
     staged,
     revise() {
@@ -93,11 +87,9 @@ export async function openPaths(
       forwarderPart(host, {
         settings,
         nodes: host.entryOnly ? lists.learning : lists.nodes,
-        ...shared,
-        identity: identity?.of(host),
+        identity: identity.of(host),
         tailnet: config.tailnet || host.addresses.tailscale !== null ? host.networking : "none",
-        accessFile: ownAccess || access ? ACCESS_TOKEN : null,
-        access,
+        accessFile: config.cloudflare?.access ? ACCESS_TOKEN : null,
         brokersFile: brokerOf(config.relay) ? RELAY_LOGINS : null,
         libraries: known.broker ? libraryTools(known.broker.kind) : [],
         servesEntry: plan.entry.includes(host.name),
@@ -118,17 +110,4 @@ function urlsOf(
     nodes: Object.fromEntries([...nodes].map(([name, { url }]) => [name, url])),
     entry: entry?.url ?? endpoint,
   };
-}
-
-async function sharedSecrets(fleetSecret: pulumi.Output<string> | undefined) {
-  if (!fleetSecret) return { secret: null, certificates: null };
-  const secret = await secretOf(fleetSecret, "p2p fleet secret");
-  const { digest } = await keyedSecret(fleetSecret, "p2p fleet certificates");
-  return { secret, certificates: { text: await certificatesOf(secret.text), digest } };
-}
-
-/** Returns the secret's text as in its file, with its digest. */
-async function secretOf(secret: pulumi.Output<string>, purpose: string) {
-  const { text, digest } = await keyedSecret(secret, purpose);
-  return { text: `${text.trim()}\n`, digest };
 }

@@ -12,7 +12,6 @@ import { replacesSecret } from "../../fleet/run/leftOut";
 import { type Task } from "../../fleet/run/task";
 import { brokerOf, type RelaySettings } from "../../fleet/settings/features/relay";
 import { joinParts } from "../../host/hostPart";
-import { identityOf, identityFeature } from "../identity/feature";
 import { keyGenerations } from "../identity/members";
 import { certificateOf, loginAt, passwordAt } from "./logins";
 import { certificateFileOf, type KeyedText, loginsPart, RELAY_LOGINS, serverPart } from "./part";
@@ -21,15 +20,14 @@ import { whyUnusableUrl } from "./url";
 /** Ends the program without a stack trace. */
 export class RelayError extends pulumi.RunError {}
 
-export const relayFeature: Feature = async (start, before = []): Promise<FeatureRun> => {
+export const relayFeature: Feature = async (start): Promise<FeatureRun> => {
   const { relay: settings, paths } = start.config;
   const broker = brokerOf(settings);
   if (settings === null || broker === null || paths === null) return {};
   return broker.isOnRelays
-    ? brokersOnRelays(start, before, broker, settings)
+    ? brokersOnRelays(start, broker, settings)
     : externalBroker(start, broker);
 };
-relayFeature.needs = [identityFeature];
 
 /** Gives every node the login of the user's own broker, which is `p2p:relayUrl`. */
 async function externalBroker({ config, partial }: RunStart, broker: Broker): Promise<FeatureRun> {
@@ -50,7 +48,6 @@ async function externalBroker({ config, partial }: RunStart, broker: Broker): Pr
 /** Runs a broker on each relay, and gives every node its own login at each of them. */
 async function brokersOnRelays(
   { config, plan, previous, partial }: RunStart,
-  before: readonly FeatureRun[],
   broker: Broker,
   settings: RelaySettings,
 ): Promise<FeatureRun> {
@@ -63,13 +60,11 @@ async function brokersOnRelays(
       tls: await certificateOf(secret, host.name),
     })),
   );
-  const generations = identityOf(before)
-    ? keyGenerations(plan, previous.identity?.nodes, partial.leftOut)
-    : null;
-  const nodes = generations ? [...generations.keys()].sort() : deployed.map(({ name }) => name);
+  const generations = keyGenerations(plan, previous.identity?.nodes, partial.leftOut);
+  const nodes = [...generations.keys()].sort();
   const userAt = (relay: string, node: string) => ({
     node,
-    password: passwordAt(secret, relay, node, generations?.get(node)),
+    password: passwordAt(secret, relay, node, generations.get(node)),
   });
   const serverOn = ({ host, tls }: (typeof relays)[number]) =>
     serverPart(host, {
@@ -78,8 +73,7 @@ async function brokersOnRelays(
       mirror: config.mirror,
       aptMirror: config.aptMirror,
       users: nodes.map((node) => userAt(host.name, node)),
-      // Without identities there is no admin password, because adding one would restart an existing Redis server.
-      adminPassword: generations ? passwordAt(secret, host.name, "p2p:admin") : undefined,
+      adminPassword: passwordAt(secret, host.name, "p2p:admin"),
       certificate: tls.certificate + tls.key,
       keyed: (text) => keyed(secret, text),
       sources: brokerSources(host, plan, config.firewall),

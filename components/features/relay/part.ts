@@ -8,7 +8,7 @@ import { type HostPart, type ReservedPort, type SecretFile } from "../../host/sp
 import { natsProgram } from "./nats";
 import { type Program, type ProgramOptions, type RelayUser } from "./program";
 import { rabbitProgram } from "./rabbitmq";
-import { redisProgram, reloadingRedisProgram } from "./redis";
+import { redisProgram } from "./redis";
 
 /** The node's logins at brokers, which payload/forwarder/relay/brokers.py reads. */
 export const RELAY_LOGINS = "/etc/ringrift/relay-logins.json";
@@ -38,8 +38,8 @@ export interface ServerPartOptions {
   /** Debian mirror; null: the host's own package sources. */
   readonly aptMirror: string | null;
   readonly users: readonly RelayUser[];
-  /** With it, Redis takes a new list of users without a restart. @default it restarts */
-  readonly adminPassword?: string | undefined;
+  /** With it, Redis takes a new list of users without a restart. */
+  readonly adminPassword: string;
   /** Certificate and key, in PEM. */
   readonly certificate: string;
   readonly keyed: (text: string) => KeyedText;
@@ -95,9 +95,8 @@ function programOf(host: string, options: ServerPartOptions, program: ProgramOpt
   // Each release of a system has its own versions of the packages.
   const versionOf = ({ version, hosts }: NonNullable<typeof redis>) => hosts?.[host] ?? version;
   if (kind === "nats" && nats) return natsProgram(nats, mirror, program);
-  if (kind === "redis" && redis && adminPassword !== undefined)
-    return reloadingRedisProgram(versionOf(redis), aptMirror, program, adminPassword);
-  if (kind === "redis" && redis) return redisProgram(versionOf(redis), aptMirror, program);
+  if (kind === "redis" && redis)
+    return redisProgram(versionOf(redis), aptMirror, program, adminPassword);
   if (kind === "rabbitmq" && rabbitmq)
     return rabbitProgram(versionOf(rabbitmq), aptMirror, program);
   throw new Error(`no ${kind} is to run on relays`);

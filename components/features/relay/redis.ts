@@ -20,38 +20,12 @@ const START = `${BASE}/relay-redis/start`;
 /** The limit of connections for a server whose number of users may change while it runs. */
 const MAX_CLIENTS = 4096;
 
-/** Describes how a host gets the server. @param mirror Debian mirror; null: the host's own package sources */
-export function redisProgram(
-  version: string,
-  mirror: string | null,
-  options: ProgramOptions,
-): Program {
-  const { configFile } = options;
-  const libraries = ["x86_64", "aarch64"].map(
-    (machine) => `${rootOf(NAME, version)}/usr/lib/${machine}-linux-gnu`,
-  );
-  return {
-    tool: debianTool(NAME, {
-      version,
-      mirror,
-      member: "usr/bin/redis-server",
-      packages: ["redis-server", "redis-tools"],
-      libraries: ["libatomic1", "libjemalloc2", "liblzf1"],
-    }),
-    argv: [toolPath(NAME), configFile],
-    environment: { LD_LIBRARY_PATH: libraries.join(":") },
-    files: [],
-    secrets: { [configFile]: renderRedis(options) },
-    ready: answersWith(options),
-    readySeconds: 30,
-  };
-}
-
 /**
  * Returns a Redis server that takes a new list of users without a restart.
+ * @param mirror Debian mirror; null: the host's own package sources
  * @param adminPassword of the user that applies the changes
  */
-export function reloadingRedisProgram(
+export function redisProgram(
   version: string,
   mirror: string | null,
   options: ProgramOptions,
@@ -63,12 +37,24 @@ export function reloadingRedisProgram(
   const admin = `user p2p:admin on >${adminPassword} -@all +auth +ping +acl|setuser +acl|deluser`;
   const config = renderRedis({ ...options, users: [] }, MAX_CLIENTS);
   const lines = users.map(({ node, password }) => userLine(node, password));
+  const libraries = ["x86_64", "aarch64"].map(
+    (machine) => `${rootOf(NAME, version)}/usr/lib/${machine}-linux-gnu`,
+  );
   return {
-    ...redisProgram(version, mirror, options),
+    tool: debianTool(NAME, {
+      version,
+      mirror,
+      member: "usr/bin/redis-server",
+      packages: ["redis-server", "redis-tools"],
+      libraries: ["libatomic1", "libjemalloc2", "liblzf1"],
+    }),
     argv: [START, toolPath(NAME), client, configFile, usersFile],
+    environment: { LD_LIBRARY_PATH: libraries.join(":") },
     files: [programFile(START, readSource("components/features/relay/redis.sh"))],
     secrets: { [configFile]: `${config}${admin}\ninclude ${usersFile}\n` },
     users: { [usersFile]: [MANAGED, ...lines, ""].join("\n") },
+    ready: answersWith(options),
+    readySeconds: 30,
   };
 }
 

@@ -23,8 +23,6 @@ export interface BundleOptions {
   readonly contents: Readonly<Record<string, string>>;
   /** Digest of the list of nodes. */
   readonly nodes: string;
-  /** True only in a bundle for guests. */
-  readonly guest?: true;
 }
 
 /** Returns where a guest's secret comes from: the voter issues it or copies its own, or the guest makes one. */
@@ -37,10 +35,12 @@ function sourceOf(path: string): "certificate" | "voter" | "own" {
 export function renderBundle(options: BundleOptions): string {
   const { placeholder, secrets, ...rest } = options;
   const { name, loopback, port } = placeholder;
-  const files = secrets.files.map(({ path, digest, owner }) => {
-    const source = options.guest && sourceOf(path);
-    return { path, digest, owner, source };
-  });
+  const files = secrets.files.map(({ path, digest, owner }) => ({
+    path,
+    digest,
+    owner,
+    source: sourceOf(path),
+  }));
   return `${JSON.stringify({
     ...rest,
     placeholder: { name, loopback },

@@ -1,12 +1,12 @@
-/** The two kinds of bundle for a provider's machines, made from the goals of a placeholder host. */
+/** The bundle for a provider's machines, made from the goals of a placeholder host. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type GoalOptions, presentGoal } from "../../fleet/run/goals";
 import { NODES } from "../../host/forwarderNames";
 import { FOREIGN_TAILSCALED, type Machine } from "../../host/machine";
-import { type HostPart, type SecretFile } from "../../host/spec";
+import { type SecretFile } from "../../host/spec";
 import { type BundleOptions, type ContainerInit, INITS, renderBundle } from "./bundle";
-import { GUEST_DIGEST, guestPart, sharedSecretPart } from "./placeholderPart";
+import { GUEST_DIGEST, guestPart } from "./placeholderPart";
 
 export interface BundleSource {
   /** The result of `planPlaceholder`. */
@@ -18,31 +18,19 @@ export interface BundleSource {
 }
 
 /**
- * Returns the bundle for start keys from the join secret. If daemons require a cluster token, the guest makes one of
- * its own.
+ * Returns the bundle. If daemons require a cluster token, the guest makes one of its own.
  */
 export function guestBundle(source: BundleSource): string {
   const { host, options } = source;
   const isRequired = Boolean(options.requiredToken?.(host.name));
   const own: GoalOptions = {
-    ...withParts(options, (part) => guestPart(part, host.connection.user)),
+    ...options,
+    parts: (one, machine) =>
+      (options.parts?.(one, machine) ?? []).map((part) => guestPart(part, host.connection.user)),
     token: isRequired ? { text: "", digest: GUEST_DIGEST } : null,
     requiredToken: () => (isRequired ? GUEST_DIGEST : null),
   };
-  return renderBundle({ ...bundleOptions({ ...source, options: own }), guest: true });
-}
-
-/** Returns the bundle for start keys from the fleet's secret. */
-export function sharedSecretBundle(source: BundleSource): string {
-  const options = withParts(source.options, sharedSecretPart);
-  return renderBundle(bundleOptions({ ...source, options }));
-}
-
-function withParts(options: GoalOptions, change: (part: HostPart) => HostPart): GoalOptions {
-  return {
-    ...options,
-    parts: (host, machine) => (options.parts?.(host, machine) ?? []).map(change),
-  };
+  return renderBundle(bundleOptions({ ...source, options: own }));
 }
 
 function bundleOptions({ host, options, generation, access }: BundleSource): BundleOptions {

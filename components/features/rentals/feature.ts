@@ -11,9 +11,6 @@ import { oldestStartKey } from "./startKey";
 import { hasKeysInside, START_PROVIDERS } from "./startScript";
 import { describeUnmanaged, unmanagedNodes } from "./unmanaged";
 
-const KEYS_EXPIRE =
-  "p2p:selfProvisioning.keysExpire: has no effect without p2p:identity, because such start keys give access to the fleet's secret";
-
 /** The daemons go on listing a host for this long after it has left. */
 const PEER_TIMEOUT_MILLISECONDS = 180_000;
 
@@ -24,10 +21,9 @@ export const rentalsFeature: Feature = async (start) => {
   const isNew = Object.keys(previous.hosts).length === 0 || previous.identity?.mode === "required";
   const warning = guests && templateWarning(guests, previous.guests, isNew);
   if (warning !== undefined && config.state === "present") warn(warning);
-  if (!joining && config.selfProvisioning?.keysExpire === false) warn(KEYS_EXPIRE);
   const { selfProvisioning: settings } = config;
   const hasTemplates = START_PROVIDERS.some((one) => settings?.[one] && !hasKeysInside(one));
-  const keysExpire = hasTemplates && (settings?.keysExpire || (joining?.servesOldScripts ?? true));
+  const keysExpire = hasTemplates && settings?.keysExpire;
   let keys: Readonly<Record<string, unknown>> = {};
   return {
     extend: (wanted) => {

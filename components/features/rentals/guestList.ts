@@ -82,7 +82,7 @@ const REPLACE =
 
 /**
  * Returns a warning if the start scripts in providers' templates have to be replaced, or no longer work.
- * @param isNew no script can have been made without identities: the stack has never run, or ran at `required`
+ * @param isNew no script can have been made with the shared secret: the stack has never run, or required certificates
  */
 export function templateWarning(
   now: GuestsOutput,
@@ -91,14 +91,12 @@ export function templateWarning(
 ): string | undefined {
   if (now.client === null)
     return last?.client
-      ? "p2p:selfProvisioning: no guest is admitted any more, because it or p2p:identity is off"
+      ? "p2p:selfProvisioning: no guest is admitted any more, because it is off"
       : undefined;
   if (last === undefined && isNew) return undefined;
   if (last !== undefined && last.root !== now.root)
     return `p2p:selfProvisioning: the new p2p:identitySecret ends all guests, start scripts and start keys; ${REPLACE}`;
-  if (now.servesOldScripts)
-    return `p2p:selfProvisioning: start scripts from before p2p:identity are still given the fleet's secret, and required will refuse them; ${REPLACE}`;
   if (last === undefined || last.servesOldScripts)
-    return `p2p:selfProvisioning: with p2p:identity required, start scripts from before p2p:identity are refused, and unmanaged nodes that they started are cut off; ${REPLACE}`;
+    return `p2p:selfProvisioning: start scripts from before the fleet had certificates are refused, and unmanaged nodes that they started are cut off; ${REPLACE}`;
   return undefined;
 }

@@ -1,7 +1,6 @@
 /**
- * The key with which a machine requests its bundle. It is derived from a secret, the provider, an expiry date and a
- * generation, so it is not stored. payload/forwarder/join/join_rules.py derives the same from the join secret, and
- * start_bundle.py, in a fleet without identities, from the fleet's secret.
+ * The key with which a machine requests its bundle. It is derived from the join secret, the provider, an expiry date and a
+ * generation, so it is not stored. payload/forwarder/join/join_rules.py derives the same.
  */
 
 import { createHmac } from "node:crypto";
@@ -18,7 +17,7 @@ const NEVER = "99991231";
 export interface StartKeyOptions {
   readonly provider: StartProvider;
   readonly generation: number;
-  /** The join secret, or the fleet's secret as in its file. */
+  /** The result of `joinSecretOf`. */
   readonly secret: string;
   /** Headers for the shared entry: JSON with `client_id` and `client_secret`; null: none needed. */
   readonly access: string | null;
@@ -26,7 +25,7 @@ export interface StartKeyOptions {
   readonly expires?: boolean;
 }
 
-/** Derives the secret behind start keys in a fleet with identities. Only voters have it. */
+/** Derives the secret behind start keys. Only voters have it. */
 export function joinSecretOf(identitySecret: string): string {
   const [first = ""] = secretLines(identitySecret);
   return deriveBytes(first, "join secret").toString("hex");
@@ -54,25 +53,12 @@ export function oldestStartKey(now: Date): ExpiringCredential {
 }
 
 /**
- * Joins two keys into one value for old and new start scripts, which share the variable during a migration. Old scripts
- * read only the first four fields.
- * @param old a key from the fleet's secret
- * @param key a key from the join secret
- */
-export function keyForBoth(old: string, key: string): string {
-  const [name = "", proof = "", id = "", secret = ""] = old.split(":");
-  return [name, proof, id, secret, ...key.split(":").slice(0, 2)].join(":");
-}
-
-/**
  * Returns the same key, valid until the end of tomorrow. It is for user data, which every program on the machine can
  * read.
- * @param key result of `startKey`, or of `keyForBoth`, whose old key is left out
+ * @param key result of `startKey`
  */
 export function briefKey(key: string, secret: string, now: Date): string {
-  const fields = key.split(":");
-  const long = fields[4] ?? fields[0] ?? "";
-  const access = fields.slice(2, 4).filter((field) => field !== "");
+  const [long = "", , ...access] = key.split(":");
   const name = long.replace(/\d+$/, dayOf(now.getTime() + DAY));
   return [name, keyOf(name, secret), ...access].join(":");
 }
@@ -82,9 +68,7 @@ const dayOf = (time: number): string =>
   new Date(time).toISOString().slice(0, 10).replaceAll("-", "");
 
 function keyOf(name: string, secret: string): string {
-  // The file may have several secrets: forwarders sign with the first, and accept each.
-  const [first = ""] = secret.trim().split(/\s*\n\s*/);
-  return createHmac("sha256", first).update(`p2p start key\n${name}`).digest("hex");
+  return createHmac("sha256", secret).update(`p2p start key\n${name}`).digest("hex");
 }
 
 function headersOf(access: string | null): string[] {

@@ -25,8 +25,8 @@ export interface FleetEntryPoints {
   readonly port: number;
   /** File on the container with additional CA certificates for the entry; null: there is none. */
   readonly caFile: string | null;
-  /** SHA-256 of the join client; absent in a fleet without identities. */
-  readonly client?: string;
+  /** SHA-256 of the join client. */
+  readonly client: string;
 }
 
 export type { StartProvider };
@@ -159,9 +159,9 @@ function nodeText(
     port: String(port),
     authority: caFile ?? "",
     done: hasKeysInside(provider) ? IS_NODE : ":",
-    pin: client === undefined ? "" : ` ${client}`,
+    pin: client,
     // People read it in the sources.
-    ask: readSource(`payload/start/${client === undefined ? "ask" : "fetch_client"}.py`)
+    ask: readSource("payload/start/fetch_client.py")
       .replace(/^ *#.*\n/gm, "")
       .replace(/^( {4})+/gm, (indent) => " ".repeat(indent.length / 4))
       .replace(voterTag(undefined), voterTag(fleetId))

@@ -14,7 +14,6 @@ import { type Task } from "../../fleet/run/task";
 import { planOptionsOf } from "../../fleet/settings/planOptions";
 import { type DeviceRecord } from "../../fleet/state/tailnet";
 import { isLeaving } from "../../host/join";
-import { openAuthorities } from "../identity/resources/authorities";
 import { revocationsIn } from "../identity/resources/revoked";
 import { ownMode, withNetworking, withOwnTailscaled } from "./networking";
 import { settleDevices } from "./resources/devices";
@@ -41,7 +40,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
         const host = start.plan.hosts.get(name);
         return host?.action === "skip" && (host.leaving || config.state === "absent");
       };
-      const revocationOf = await revocationsIn(start, before, { ...end, mayStillRun });
+      const revocationOf = revocationsIn(start, before, { ...end, mayStillRun });
       const settled = await settleDevices(start, end, tailnet.survey, revocationOf);
       records = settled.records;
       await tailnet.removeOldTags(end);
@@ -83,7 +82,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
         { ...host, tailnet: devices[name] ?? keptDevice(name, start, end) ?? null },
       ]);
       const outputs = await tailnet.outputs();
-      const sshHosts = await sshHostsOf(start, end, records);
+      const sshHosts = sshHostsOf(start, end, records);
       return {
         ...outputs,
         tailnet: {
@@ -169,23 +168,22 @@ function keptDevice(name: string, { plan, previous, partial }: RunStart, { tasks
 
 /**
  * Returns the hosts that SSH reaches over the tailnet, so that a later run knows what deleting their devices would cut.
- * They are recorded only while `p2p:identity` is on.
+ * They are recorded only with forwarders.
  */
-async function sshHostsOf(
+function sshHostsOf(
   start: RunStart,
   { tasks }: RunEnd,
   records: readonly DeviceRecord[],
-): Promise<string[]> {
+): string[] {
   const { plan, shardPlan, previous } = start;
   const previousSshHosts = previous.tailnet.sshHosts;
-  const hasIdentity = (await openAuthorities(start)).mode !== "off";
   // A dropped host stays listed for as long as it has a device.
   const droppedHosts =
     previousSshHosts?.filter(
       (name) => !plan.hosts.has(name) && records.some(({ host }) => host === name),
     ) ?? [];
   return [
-    ...(hasIdentity
+    ...(start.config.paths
       ? hostsDialledOverTailnet(shardPlan, previousSshHosts, (name) => tasks.get(name)?.facts)
       : []),
     ...droppedHosts,

@@ -70,7 +70,7 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
     missingUrls: () => tunnels.missingUrls(),
     register: async (tasks) => withEntryTurns(await keepWorkingTokens(tasks, tunnels)),
     async finish(end) {
-      const revocationOf = await revocationsIn(start, before, end);
+      const revocationOf = revocationsIn(start, before, end);
       const isRevoked = (node: string): boolean => revocationOf(node) === "now";
       if (isRemoval) {
         const seen = new Map([...end.tasks].map(([name, { facts }]) => [name, facts]));

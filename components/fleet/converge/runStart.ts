@@ -17,6 +17,7 @@ import { type PartialRun } from "../run/leftOut";
 import { hasCertificates, type PreviousRun, previousRun } from "../run/previousRun";
 import { shardPlanOf } from "../run/shard/parts";
 import { missingIdentitySecret } from "../settings/identitySecret";
+import { sharedSecretError } from "../settings/sharedSecret";
 import { strayNames } from "../settings/strayNames";
 
 /** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */
@@ -29,11 +30,7 @@ export async function beginRun(
     ...previousRun(baseConfig.scope.lastOutputs),
     ...baseConfig.fromVoters?.numbers,
   };
-  if (baseConfig.lacksIdentitySecret && baseConfig.state === "present") {
-    const stack = baseConfig.fromVoters?.stack ?? pulumi.getStack();
-    const argument = baseConfig.scope.prefix ? "\nPass it to new Fleet as identitySecret." : "";
-    throw new ConfigError(missingIdentitySecret(stack, hasCertificates(previous)) + argument);
-  }
+  if (baseConfig.state === "present") requireCertificates(baseConfig, previous);
   const failover = previous.leader?.failover;
   const { text, inventory, plan: wanted } = withFailover(planned, baseConfig, failover);
   const plans = await plansOf(wanted, baseConfig, connector);
@@ -51,6 +48,18 @@ export async function beginRun(
   const { kept, notice: cutOff } = (await guardNetwork(start)) ?? {};
   const keptPlans = kept && (await plansOf(kept.plan, kept.config, connector));
   return { ...start, ...kept, ...keptPlans, cutOff };
+}
+
+/** @throws ConfigError if the stack has settings for the former shared secret, or its forwarders lack their secret */
+function requireCertificates(config: FleetConfig, previous: PreviousRun): void {
+  const shared = config.fromVoters?.stack ?? pulumi.getStack();
+  // A project's file may give every setting an empty default.
+  const stackOf = (name: string) => (config.origin.get(name) ? pulumi.getStack() : shared);
+  const error = sharedSecretError(config, stackOf, previous.identity?.mode ?? "off");
+  if (error !== undefined) throw new ConfigError(error);
+  if (!config.lacksIdentitySecret) return;
+  const argument = config.scope.prefix ? "\nPass it to new Fleet as identitySecret." : "";
+  throw new ConfigError(missingIdentitySecret(shared, hasCertificates(previous)) + argument);
 }
 
 /** Fits the inventory's plan to the Macs that need a password, and picks this stack's hosts from it. */

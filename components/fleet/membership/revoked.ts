@@ -21,7 +21,7 @@ export interface Departure {
 
 export interface RevocationRules {
   readonly limit: readonly string[];
-  /** `p2p:identity` is not off. */
+  /** The fleet has forwarders, so its nodes have certificates. */
   readonly hasIdentity: boolean;
   /** The run changes no host. */
   readonly isHeld: boolean;

@@ -105,18 +105,14 @@ export async function guardNetwork(
 /** Plans today's hosts with an earlier run's choices. It returns undefined if those are the same. */
 function planWith(last: NetworkChoices, start: RunStart): Choices | undefined {
   const { config: wanted, inventory, previous, text } = start;
-  const { identity, leader } = previous;
+  const { leader } = previous;
   if (!inventory.fleet || wanted.state === "absent") return undefined;
-  // An open relay closes its port when certificates are no longer required.
-  const wasOpen = last.relay?.open === true && identity?.mode === "required";
-  const isSame = isDeepStrictEqual(last, choicesOf(wanted, inventory.fleet));
-  if (isSame && (!wasOpen || requiresCertificates(wanted, start))) return undefined;
+  if (isDeepStrictEqual(last, choicesOf(wanted, inventory.fleet))) return undefined;
   const config: FleetConfig = {
     ...wanted,
     relay: last.relay ?? null,
     paths: wanted.paths ?? last.paths ?? null,
     firewall: firewallWithout(wanted, last.withoutFirewall),
-    ...(wasOpen && { identity: "required", hasIdentities: true }),
   };
   const options = planOptionsOf({ ...config, failedOver: leader?.failover });
   const { plan, fleet } = loadInventory(text, config.inventory, {
@@ -133,11 +129,6 @@ function firewallWithout(
   if (firewall === null || hosts === "all") return null;
   const off = Object.fromEntries(hosts.map((name) => [name, "off"] as const));
   return { ...firewall, hosts: { ...firewall.hosts, ...off } };
-}
-
-function requiresCertificates(config: FleetConfig, { previous }: RunStart): boolean {
-  const mode = config.identity ?? (config.fleetSecret ? previous.identity?.mode : "required");
-  return config.hasIdentities === true && mode === "required";
 }
 
 /** Asks the future relays of the nodes that lose one, and returns those on which this run could set nothing up. */
@@ -167,7 +158,6 @@ function changeOf(kept: Choices, start: RunStart, silentRelays: readonly string[
     plan,
     firewall: config.firewall,
     broker: brokerOf(config.relay),
-    requiresCertificates: requiresCertificates(config, start),
   });
   const serverOf = ({ config: { relay } }: Choices): string =>
     relay && brokerOf(relay)?.isOnRelays ? `${relay.kind}:${relay.port}` : "forwarder";
@@ -192,7 +182,6 @@ function changedChoices(kept: Choices, start: RunStart): string[] {
   const readers: Record<string, (choices: Choices) => unknown> = {
     "p2p:relay": ({ config }) => config.relay,
     "p2p:firewall": ({ config }) => config.firewall,
-    "p2p:identity": ({ config }) => requiresCertificates(config, start),
     "the inventory's relays or methods": ({ inventory: { fleet } }) => fleet && pathKeysOf(fleet),
   };
   return Object.entries(readers).flatMap(([name, read]) =>
@@ -220,6 +209,5 @@ function missingSecret(kept: FleetConfig, wanted: FleetConfig): string | undefin
   if (broker?.isOnRelays && !kept.relaySecret) return "relaySecret";
   const hasOtherUrl = next?.isOnRelays === false && next.kind !== broker?.kind;
   if (broker?.isOnRelays === false && (!kept.relayUrl || hasOtherUrl)) return "relayUrl";
-  if (kept.hasIdentities) return kept.identitySecret ? undefined : "identitySecret";
-  return kept.paths && !kept.fleetSecret ? "fleetSecret" : undefined;
+  return kept.paths && !kept.identitySecret ? "identitySecret" : undefined;
 }

@@ -42,12 +42,8 @@ export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, 
   readonly tailnetAuthKey: SecretSetting;
   /** All tunnels' secrets are derived from this one, so tunnels require it. */
   readonly cloudflareSecret: SecretSetting;
-  /** Path forwarders authenticate each other with it, unless `p2p:identity` is `required`. */
-  readonly fleetSecret: SecretSetting;
   /** The root certificate and all nodes' keys are derived from this secret. It is never sent to a host. */
   readonly identitySecret: SecretSetting;
-  /** The Access service token for the entry of another stack's mesh, as JSON with `client_id` and `client_secret`. */
-  readonly joinAccess: SecretSetting;
   /** Alerts are posted to these incoming webhooks. */
   readonly slackWebhook: SecretSetting;
   readonly discordWebhook: SecretSetting;

@@ -7,7 +7,6 @@ import { maskProxyLogin } from "../../../hosts/proxy";
 import { programPinnedBy } from "../../host/pinnedPrograms";
 import { ADDRESS_SETTINGS, separateLogins, type SettingLogin } from "../../host/urlCredentials";
 import { parseJson } from "../../shared/json";
-import { missingForIdentity } from "./features/identity";
 import { activePaths, type PathsSettings } from "./features/paths";
 import { brokerOf } from "./features/relay";
 import { generationWhileOff } from "./features/rentals";
@@ -17,7 +16,7 @@ import { presetLacks } from "./presetLacks";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
 import { resolveRollout, type RolloutSettings } from "./rollout";
 import { SETTINGS } from "./schema";
-import { SECRETS, type SecretName } from "./secrets";
+import { REMOVED_SECRETS, SECRETS, type SecretName } from "./secrets";
 import { carriesTransfers, stepsToTransfers } from "./transfersMode";
 
 /** Where the settings come from: the running program, or the stack's own file. */
@@ -37,10 +36,12 @@ export interface FleetSettings extends Omit<Values, "paths" | "onboarding"> {
   readonly paths: PathsSettings | null;
   /** These logins were taken out of the addresses in the other settings, and are secret. @default none */
   readonly logins?: readonly SettingLogin[];
-  /** `p2p:identitySecret` is set, and `p2p:identity` is not off. */
+  /** `p2p:identitySecret` is set. */
   readonly hasIdentities?: true;
   /** The forwarders are on, but have no secret. A run stops for that, unless it uninstalls. */
   readonly lacksIdentitySecret?: true;
+  /** The names of settings for the former shared secret. A run stops for them, unless it uninstalls. */
+  readonly sharedSecretSettings?: readonly string[];
   /** `p2p:selfProvisioning.generation` while that is off. It still revokes the tailnet's start keys. */
   readonly startGeneration?: number;
   /** With `p2p:ringrift`: every value of `env`, `services` and `copies`, and where it comes from. */
@@ -103,9 +104,13 @@ export function readSettings(source: SettingsSource): ReadSettings {
       return [key, found === undefined ? one.parse(undefined) : found];
     }),
   ) as Values;
-  const hasIdentities = has("identitySecret") && values.identity !== "off";
+  const hasIdentities = has("identitySecret");
   const paths = activePaths(values.paths, fail);
-  const lacksIdentitySecret = paths !== null && !hasIdentities && !has("fleetSecret");
+  const lacksIdentitySecret = paths !== null && !hasIdentities;
+  const sharedSecretSettings = [
+    ...REMOVED_SECRETS.filter((name) => source.names.includes(name)),
+    ...(values.identity === "off" || values.identity === "both" ? ["identity"] : []),
+  ];
   const onboarding = values.onboarding ?? "manual";
   const rollout = resolveRollout(values.rollout, given("rollout"), values.healthSeconds, fail);
   const startGeneration = generationWhileOff(given("selfProvisioning"));
@@ -119,6 +124,7 @@ export function readSettings(source: SettingsSource): ReadSettings {
       onboarding,
       rollout,
       ...(lacksIdentitySecret ? { lacksIdentitySecret } : {}),
+      ...(sharedSecretSettings.length > 0 ? { sharedSecretSettings } : {}),
       ...(hasIdentities ? { hasIdentities } : {}),
       ...(startGeneration && { startGeneration }),
       ...(preset ? { presetOrigins: origins.filter(({ path }) => !mistaken.has(path[0])) } : {}),
@@ -165,11 +171,6 @@ function missingSecrets(values: FleetSettings, has: (secret: SecretName) => bool
     ...(values.relay && !values.paths
       ? ["p2p:relay: needs the path forwarders; set p2p:paths.enabled to true"]
       : []),
-    ...missingForIdentity(values.identity, {
-      hasIdentitySecret: has("identitySecret"),
-      hasFleetSecret: has("fleetSecret"),
-      hasPaths: values.paths !== null,
-    }),
     ...missingForRelay(values.relay, has),
     ...(values.standby && !carriesTransfers(values)
       ? [`p2p:standby: needs transfers: ${stepsToTransfers(values)}`]

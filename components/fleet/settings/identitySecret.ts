@@ -25,6 +25,6 @@ export function missingIdentitySecret(stack: string, hadCertificates: boolean): 
 
 /** Returns the settings without the forwarders and all that runs on them. Only these can be used without the secret. */
 export function withoutForwarders<T extends FleetSettings>(settings: T): T {
-  const off = { paths: null, identity: null, relay: null, standby: null, selfProvisioning: null };
+  const off = { paths: null, relay: null, standby: null, selfProvisioning: null };
   return { ...settings, ...off };
 }

@@ -5,11 +5,8 @@ export const SECRET_MEANINGS = {
   cloudflareSecret:
     "Secret from which the tunnels' secrets are derived; required with `cloudflare`.",
   discordWebhook: "Incoming webhook of the Discord channel that gets alerts.",
-  fleetSecret: "Shared secret of the forwarders, unless `identity` is `required`.",
   identitySecret:
     "Secret from which every node's certificate is derived; it is never sent to a host. `fleet secrets` makes it, and only a stack without forwarders needs none: [docs/security/identity.md](docs/security/identity.md).",
-  joinAccess:
-    "Cloudflare service token with which this stack's hosts join a fleet that another stack manages: [docs/reference/forwarders.md](docs/reference/forwarders.md).",
   proxyLogins:
     "Logins for the proxies of hosts' entries, as `http://user:password@host:port`, separated by spaces: [docs/network/proxies.md](docs/network/proxies.md).",
   receiverSecret:
@@ -26,8 +23,12 @@ export const SECRET_MEANINGS = {
     "A dead man's switch outside the fleet: the monitors report there every 30 to 60 seconds.",
 } as const;
 
+/** Releases up to 0.13.0 had these. A stack that still has one is told to remove it, and its value stays hidden. */
+export const REMOVED_SECRETS: readonly string[] = ["fleetSecret", "joinAccess"];
+
 export type SecretName = keyof typeof SECRET_MEANINGS;
-export const SECRETS = Object.keys(SECRET_MEANINGS) as SecretName[];
+/** The names of all settings whose values are hidden. */
+export const SECRETS = [...Object.keys(SECRET_MEANINGS), ...REMOVED_SECRETS] as SecretName[];
 
 /**
  * Finds secrets that were set without `--secret`, so that they are readable in the repository.

@@ -14,7 +14,7 @@ export const guestsOutput = z.object({
   client: textOrNull,
   /** Fingerprint of the root certificate in that client. */
   root: text,
-  /** Whether start scripts from before the fleet had identities are still served. */
+  /** Whether start scripts with the shared secret were still served. Only releases up to 0.13.0 have stored `true`. */
   servesOldScripts: z.boolean(),
 });
 export type GuestsOutput = Stored<typeof guestsOutput>;

@@ -1,10 +1,7 @@
 /** Defines what a stack remembers about identities, in its output `identity`. Nothing in it is secret. */
 
 import * as z from "zod";
-import { IDENTITY_MODES, type IdentityMode } from "../settings/features/identity";
 import { byName, number, type Stored, text, texts, trueOrAbsent } from "./fields";
-
-export type ActiveMode = Exclude<IdentityMode, "off">;
 
 const nodeEntry = z.object({
   number,
@@ -24,19 +21,20 @@ const nodeEntry = z.object({
   direct: text.optional(),
   /** Nodes over which this one is reached, preferred first. */
   relay: texts.optional(),
-  /** The fingerprint of the node's certificate. This key and the following ones are absent with `p2p:identity: off`. */
+  /** The fingerprint of the node's certificate. */
   fingerprint: text.optional(),
   /** While the root is replaced, this has the fingerprint of the node's certificate under the other root. */
   fingerprints: texts.optional(),
   keyGeneration: number.optional(),
   role: z.enum(["voter", "worker"]).optional(),
-  /** The fleet's secret does not count in its name. */
+  /** Tells forwarders of 0.13.0 that the shared secret does not count in its name. */
   tlsOnly: trueOrAbsent,
 });
 export type NodeEntry = Stored<typeof nodeEntry>;
 
 export const identityState = z.object({
-  mode: z.enum(IDENTITY_MODES).exclude(["off"]),
+  /** Only releases up to 0.13.0 have stored `both`, while their forwarders also accepted the shared secret. */
+  mode: z.enum(["both", "required"]),
   /** Fingerprints of the trusted roots; the first one issues. */
   roots: texts,
   serial: number,

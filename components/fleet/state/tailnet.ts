@@ -83,7 +83,7 @@ export const tailnetState = z.object({
   teamDevices: byName(teamDevice).optional(),
   /** True if only `tagHosts` tags the team's devices. Stacks from before 0.8.0 lack it, and also tag with `p2p:takeover`. */
   tagsOnRequest: z.boolean().optional(),
-  /** Hosts whose SSH goes through the tailnet; only with `p2p:identity`. */
+  /** Hosts whose SSH goes through the tailnet; only with forwarders. */
   sshHosts: texts.optional(),
   /** Hosts whose join key is in the state; a used key stays there, since removing it would be a change. */
   joinKeys: texts.default([]),

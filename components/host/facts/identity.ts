@@ -11,7 +11,7 @@ export const identityFact = z.object({
   fingerprint: text(64).nullable().default(null),
   /** The serial of the list of nodes that the forwarder uses. */
   serial: count.nullable().default(null),
-  /** Peers with which it has used the old protocol lately. */
+  /** Peers with which a forwarder of 0.13.0 has used the shared secret lately. */
   plain: nodeNames.default([]),
   /** Requests that it refused because of the sender's role. */
   refusals: list(

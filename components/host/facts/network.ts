@@ -138,7 +138,7 @@ export const pathsFact = z.object({
       heardSecondsAgo: count.nullable(),
     })
     .optional(),
-  /** This is absent with `p2p:identity: off`. */
+  /** This is absent if a forwarder of an earlier release has no certificate. */
   identity: identityFact.optional(),
   error: text(300).nullable(),
 });

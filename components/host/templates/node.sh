@@ -16,6 +16,6 @@ done
 printf %s "$key" | python3 -c "$(cat <<'ask.py'
 {{ask}}
 ask.py
-)" "$node" "{{entry}}" {{port}} "{{authority}}"{{pin}}
+)" "$node" "{{entry}}" {{port}} "{{authority}}" {{pin}}
 ) >/var/log/p2p-node.log 2>&1 &
 unset P2P_START_KEY

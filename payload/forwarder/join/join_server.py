@@ -141,7 +141,7 @@ class JoinServer:
             return join_rules.policy_of(json.loads(files.read(self._config_path("join.json"))))
         except (OSError, ValueError, KeyError, TypeError):
             raise JoinRefusedError(
-                404, "this node admits no guests: it is no voter, or p2p:identity is off"
+                404, "this node admits no guests: it is no voter, or p2p:selfProvisioning is off"
             ) from None
 
     def _config_path(self, name: str) -> str:

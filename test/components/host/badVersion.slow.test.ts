@@ -5,6 +5,7 @@ import { sha256 } from "../../../components/host/digest";
 import { parseFacts, parseVerdict } from "../../../components/host/verdict";
 import { eventually } from "../../eventually";
 import { describeUnless } from "../../skip";
+import { identityOf } from "../features/paths/forwarders";
 import { Box } from "./box";
 import { BoxAgent } from "./boxAgent";
 import { withEditedPackage } from "./editedPackage";
@@ -17,7 +18,8 @@ const START_FILES = `current/run *.py paths/*.py services/*/run supervisor/start
 
 let host: BoxAgent;
 let runs = 0;
-let secret = "the fleet's secret of a test";
+/** Another name gives the host another key. */
+let keyName = "first";
 
 /** Renders the host's specs, each time with another list of nodes. */
 async function render() {
@@ -29,6 +31,7 @@ async function render() {
   const { watchdogPart, watchdogProgram } =
     await import("../../../components/features/machine/watchdog/part");
   const plan = { ...host.plan, forwarded: true, coordinator: true };
+  const { text, roots } = await identityOf(keyName);
   const nodes = JSON.stringify({
     methods: ["direct"],
     nodes: { c2: { number: 1, port: 8770 }, [`new-${++runs}`]: { number: 2, port: 8770 } },
@@ -40,8 +43,7 @@ async function render() {
     forwarderPart(plan, {
       settings,
       nodes,
-      secret: { text: secret, digest: sha256(secret).slice(0, 16) },
-      certificates: null,
+      identity: { roots, own: { text, digest: sha256(text).slice(0, 16) } },
       tailnet: "none",
       accessFile: null,
       servesEntry: false,
@@ -121,9 +123,10 @@ describeUnless(Box.obstacle())("a new version of our own files", () => {
 
   it("takes back a forwarder that has waited for a secret, and keeps the secret", async () => {
     const before = startFiles();
-    secret = "another secret of the same fleet";
+    keyName = "second";
+    const { text } = await identityOf(keyName);
     expect(await up(MISTAKES.forwarder)).toContain("forwarder.py is back");
-    expect([startFiles(), host.sh("cat /etc/ringrift/fleet-secret")]).toEqual([before, secret]);
+    expect([startFiles(), host.sh("cat /etc/ringrift/node-identity.pem")]).toEqual([before, text]);
     await restartContainer();
   });
 

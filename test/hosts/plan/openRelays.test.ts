@@ -82,15 +82,14 @@ describe("open relays", () => {
 });
 
 describe("an outage", () => {
-  const cutOff = (edits: Edits, options: PlanOptions, requiresCertificates = true) => {
+  const cutOff = (edits: Edits, options: PlanOptions) => {
     const { plan } = planned(edits, options);
-    return cutOffByOutage({ plan, firewall: FIREWALL_ON, broker: null, requiresCertificates });
+    return cutOffByOutage({ plan, firewall: FIREWALL_ON, broker: null });
   };
 
   it("of the tailnet cuts everybody off from a leader at home, unless a relay's port is open", () => {
     const all = [{ down: "tailscale", hosts: ["named", "rental", "v1", "v2"] }];
     expect(cutOff({}, { openRelay: false })).toEqual(all);
-    expect(cutOff({}, {}, false)).toEqual(all);
     expect(cutOff({}, {})).toEqual([]);
   });
 

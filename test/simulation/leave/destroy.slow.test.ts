@@ -70,7 +70,7 @@ it("deletes no device that only its name ties to a host", async () => {
   expect(ending).toMatch(/their devices stay.*admin console: c4 \(c4\), w2 \(w2\)/);
 });
 
-it("deletes the device of a terminated machine, and a host's former device, also without p2p:identity", async () => {
+it("deletes the device of a terminated machine, and a host's former device, also without forwarders", async () => {
   project.world.close();
   project = await new Project().start();
   project.prod.settings = { tailnet: project.prod.settings["tailnet"] };

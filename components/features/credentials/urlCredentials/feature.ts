@@ -11,7 +11,7 @@ export const urlCredentialsFeature: Feature = async ({ config, plan, previous })
   const { selfProvisioning } = config;
   // The proxy's login is left to components/features/machine/proxy, which sends it only to hosts that use the proxy.
   const logins = (config.logins ?? []).filter(({ setting }) => setting !== "proxy");
-  const secret = config.fleetSecret ?? config.identitySecret;
+  const secret = config.identitySecret;
   const settings = [
     ...new Set(logins.map(({ setting }) => setting)),
     ...(hasLoginInEnvironment(plan) ? ["env"] : []),

@@ -6,12 +6,11 @@ import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { type Notice, notice } from "../../../fleet/conditions/notice";
 import { fixThenUp, ALL_HOSTS } from "../../../fleet/conditions/step";
-import { ConfigError } from "../../../fleet/resources/config";
 import { engineCommand } from "../../../fleet/resources/stackRun";
 import { wasDeployed } from "../../../fleet/run/dropped";
 import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
-import { type ActiveMode, type IdentityState } from "../../../fleet/state/identity";
+import { type IdentityState } from "../../../fleet/state/identity";
 import { assignLeader } from "../../../fleet/state/leader";
 import { type NodeList } from "../../../fleet/state/nodes/list";
 import { canonicalJson, sha256 } from "../../../host/digest";
@@ -27,9 +26,12 @@ const CERTIFICATE_MISSING = condition({
   code: "certificate-missing",
   light: "yellow",
   text: "Some running nodes lack a required certificate.",
-  remedy: "run up on those hosts, or set p2p:identity to both until then",
+  remedy: "run up on those hosts, or install them again if they are self-managed",
   step: () =>
-    fixThenUp("Set p2p:identity to both, until every node has its certificate", ALL_HOSTS),
+    fixThenUp(
+      "Make the nodes without a certificate reachable, or install them if they are self-managed",
+      ALL_HOSTS,
+    ),
 });
 
 export class FleetIdentity implements FeatureRun {
@@ -63,16 +65,11 @@ export class FleetIdentity implements FeatureRun {
     return new FleetIdentity(start, trust, certificates, isHeld);
   }
 
-  get mode(): ActiveMode {
-    return this.trust.mode;
-  }
-
   of({ name }: DeployHostPlan): HostIdentity {
     const [own] = this.certificates.get(name) ?? [];
     // Sorted, so that the file stays the same when the other root begins to issue.
     const roots = this.trust.authorities.map(({ root }) => root.certificate).sort();
     return {
-      mode: this.trust.mode,
       roots: roots.join(""),
       own: own
         ? { text: own.keyPem + own.certificate, digest: own.fingerprint.slice(0, 32) }
@@ -84,22 +81,19 @@ export class FleetIdentity implements FeatureRun {
   complete(list: NodeList): NodeList {
     const { config, plan, previous, partial } = this.start;
     const last = previous.identity;
-    const { mode, authorities } = this.trust;
+    const { authorities } = this.trust;
     const { pending } = assignLeader(plan.coordinator, previous.leader);
     const nodes = withIdentities(list.nodes, {
-      mode,
       plan,
       fingerprints: new Map(
         [...this.certificates].map(([name, all]) => [name, all.map((one) => one.fingerprint)]),
       ),
       formerLeaders: pending.map(({ host }) => host),
       last: last?.nodes ?? {},
-      // The stack with the voters decides on `tlsOnly`, so that all stacks write the same list.
-      seen: config.fromVoters ? new Map() : this.seen,
       leftOut: partial.leftOut,
     });
     const guests = config.fromVoters ? last?.guests : list.head.guests;
-    const head = { ...list.head, guests, tlsOnly: mode === "required" || undefined };
+    const head = { ...list.head, guests, tlsOnly: true };
     // Without undefined values, and with sorted keys as in the outputs, so that kept entries give the same text.
     const body = JSON.parse(JSON.stringify({ head, nodes })) as NodeList;
     const canonical = canonicalJson(body);
@@ -107,18 +101,18 @@ export class FleetIdentity implements FeatureRun {
     const sorted = JSON.parse(canonical) as NodeList;
     const serial = this.serialOf(digest);
     const roots = authorities.map(({ root }) => root.fingerprint);
-    this.next = { mode, roots, serial, digest, nodes: sorted.nodes, ...(guests && { guests }) };
+    this.next = {
+      mode: "required",
+      roots,
+      serial,
+      digest,
+      nodes: sorted.nodes,
+      ...(guests && { guests }),
+    };
     return { head: { ...sorted.head, serial }, nodes: sorted.nodes };
   }
 
   revise(seen: SeenForwarders): boolean {
-    const { config, previous } = this.start;
-    const isAssumedNew = config.identity === null && previous.identity === undefined;
-    // A stack whose runs have all failed has no outputs, but may have running hosts.
-    if (isAssumedNew && this.mode === "required" && config.fleetSecret && hasOldForwarders(seen))
-      throw new ConfigError(
-        "p2p:identity: the stack has no finished run, but its hosts have forwarders that use p2p:fleetSecret; set it to both first",
-      );
     this.seen = seen;
     return false;
   }
@@ -132,7 +126,7 @@ export class FleetIdentity implements FeatureRun {
     const last = previous.identity;
     const cutOff = cutOffNodes({ last, next, running: leftOut, supplied: new Set(), seen });
     if (splitWarning(last, next, seen) !== undefined || cutOff.some((one) => leftOut.includes(one)))
-      return Promise.resolve(partial.holdAll("p2p:identity or its secret changes", tasks));
+      return Promise.resolve(partial.holdAll("the nodes' certificates change", tasks));
     const revoked = leftOut.filter((name) => {
       const listed = next.nodes[name]?.fingerprint;
       const wanted = this.certificates.get(name)?.map(({ fingerprint }) => fingerprint);
@@ -188,10 +182,11 @@ export class FleetIdentity implements FeatureRun {
   private cutOff(next: IdentityState, end: RunEnd): Notice[] {
     if (this.isHeld()) return [];
     const { shardPlan, previous } = this.start;
+    const leavesSharedSecret = !previous.identity && hasOldForwarders(this.seen);
     const running = [...shardPlan.hosts.values()]
       .filter((host) => !isGone(host) && wasDeployed(previous.hosts[host.name]))
-      // Nobody probes those that their team installs; their peers report them.
-      .filter((host) => host.action !== "deploy" || end.tasks.has(host.name))
+      // Nobody probes those that their team installs. Their peers report them, unless no node had a certificate.
+      .filter((host) => host.action !== "deploy" || end.tasks.has(host.name) || leavesSharedSecret)
       .map(({ name }) => name);
     const supplied = [...end.tasks.values()]
       .filter((task) => isApplied(task, "prepare", end) && isApplied(task, "secrets", end))

@@ -3,21 +3,20 @@ import { isChangeHeld } from "../../../fleet/membership/feature";
 import { type Revocation, revocationOf } from "../../../fleet/membership/revoked";
 import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { isUnattended } from "../../../fleet/settings/unattended";
-import { openAuthorities } from "./authorities";
 
 /**
  * Returns a function that tells whether a host loses its device, tunnel and name in this run, without contact with it.
  * @param before has the run of `membershipFeature`, which the caller therefore needs
  */
-export async function revocationsIn(
+export function revocationsIn(
   start: RunStart,
   before: readonly FeatureRun[],
   end: RunEnd,
-): Promise<(name: string) => Revocation> {
+): (name: string) => Revocation {
   const { config, plan } = start;
   const rules = {
     limit: config.limit,
-    hasIdentity: (await openAuthorities(start)).mode !== "off",
+    hasIdentity: config.paths !== null,
     isHeld: isChangeHeld(before) || !config.probe || isUnattended(),
     votersElsewhere: config.fromVoters?.numbers.voters ?? [],
   };

@@ -16,7 +16,7 @@ export function stepsToOpenRelay(relay: RelaySettings | null, network: Network):
   return relay?.open && !network.broker?.isOnRelays ? [] : [`pulumi config set ${setting}`];
 }
 
-export const REQUIRE_CERTIFICATES = "require certificates, as in docs/security/identity.md";
+export const TURN_ON_FORWARDERS = "turn the forwarders on, as in docs/start/takeover.md";
 
 export const OFFER_RELAYS =
   "give a server a public address and relay_capable: true, and allow direct and relay in the inventory's methods";
@@ -42,9 +42,7 @@ export function droppedPathsWarning(
     const isBroker = network.broker?.isOnRelays === true && relays.has(to.name);
     const hasStandIn = (from: DeployHostPlan): boolean =>
       (relays.size === 0 && to.forwarded && canDial(from, to, network)) ||
-      (network.requiresCertificates &&
-        to.spareMailboxes === true &&
-        reaches(from, to, network, "tailscale"));
+      (to.spareMailboxes === true && reaches(from, to, network, "tailscale"));
     for (const from of to.addresses.direct === null ? [] : nodes) {
       if (!isDropped(from, to, network)) continue;
       if (!isBroker && (!isPlanned(from, to, network) || hasStandIn(from))) continue;
@@ -57,7 +55,7 @@ export function droppedPathsWarning(
   const what = [...receivers].some((name) => relays.has(name)) ? "direct and relayed" : "direct";
   const steps = [
     ...stepsToOpenRelay(relay, network).map((command) => `run \`${command}\``),
-    ...(network.requiresCertificates ? [] : [REQUIRE_CERTIFICATES]),
+    ...(nodes.some(({ forwarded }) => forwarded) ? [] : [TURN_ON_FORWARDERS]),
   ];
   return (
     `our firewall on ${to} drops ${what} connections from ${from}, whose outgoing addresses are unknown, ` +

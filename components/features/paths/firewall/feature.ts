@@ -12,7 +12,6 @@ import { type Feature, type RunEnd, type RunStart } from "../../../fleet/run/hoo
 import { brokerOf } from "../../../fleet/settings/features/relay";
 import { groupBy } from "../../../shared/groupBy";
 import { hostList } from "../../../shared/hostList";
-import { identityOf, identityFeature } from "../../identity/feature";
 import { droppedPathsWarning } from "./droppedPaths";
 
 const SHOWN_HOSTS = 5;
@@ -20,8 +19,7 @@ const SHOWN_HOSTS = 5;
 export const firewallFeature: Feature = (start, before = []) => {
   const { config, plan, inventory, previous, cutOff } = start;
   const { firewall, relay } = config;
-  const requiresCertificates = identityOf(before)?.mode === "required";
-  const network = { plan, firewall, broker: brokerOf(relay), requiresCertificates };
+  const network = { plan, firewall, broker: brokerOf(relay) };
   const warnOfDroppedPaths = (): void => {
     const warning = config.state === "present" ? droppedPathsWarning(relay, network) : undefined;
     if (warning !== undefined) warn(warning);
@@ -36,7 +34,7 @@ export const firewallFeature: Feature = (start, before = []) => {
       ...options,
       firewall: (host) => {
         const rules = options.firewall?.(host) ?? null;
-        const isOpen = rules && host.openRelay && requiresCertificates;
+        const isOpen = rules && host.openRelay;
         return isOpen ? { ...rules, openPort: host.networkPort } : rules;
       },
     }),
@@ -58,7 +56,7 @@ export const firewallFeature: Feature = (start, before = []) => {
     },
   });
 };
-firewallFeature.needs = [membershipFeature, identityFeature];
+firewallFeature.needs = [membershipFeature];
 
 /** Warns while the run is to put a forwarder in front of a daemon that has run without one. */
 function outsideCallerNotices({ config }: RunStart, { tasks }: RunEnd): Notice[] {

@@ -21,13 +21,12 @@ export interface Joining {
   readonly issuers: ReadonlyMap<string, Issued>;
   /** The result of `joinClients`. */
   readonly clients: readonly string[];
-  readonly servesOldScripts: boolean;
 }
 
 export interface GuestPlan {
   /** undefined if the stack has never admitted guests. */
   readonly guests?: GuestsOutput;
-  /** undefined without `p2p:selfProvisioning` or without identities. */
+  /** undefined without `p2p:selfProvisioning`. */
   readonly joining?: Joining;
 }
 
@@ -35,13 +34,12 @@ export async function planGuests(start: RunStart): Promise<GuestPlan> {
   const { config, plan, previous } = start;
   const { selfProvisioning: settings } = config;
   const trust = await openAuthorities(start);
-  if (settings === null || trust.mode === "off" || config.state === "absent") {
+  if (settings === null || trust === undefined || config.state === "absent") {
     const last = previous.guests;
     if (last === undefined) return {};
     // The retired guests are still recorded, so that they cannot return when self-provisioning is turned on again.
     const retired = retiredNumbers(start, last.generation, previous);
-    const servesOldScripts = last.servesOldScripts || trust.mode === "off";
-    return { guests: { ...last, issuers: {}, client: null, retired, servesOldScripts } };
+    return { guests: { ...last, issuers: {}, client: null, retired } };
   }
   // Only the newest root counts, or a start key of a replaced secret could get a certificate of the new one.
   const [authority] = trust.authorities;
@@ -49,7 +47,6 @@ export async function planGuests(start: RunStart): Promise<GuestPlan> {
   const issuers = await issuersOf(start, authority);
   const names = [...issuers].map(([voter, { name }]) => [voter, name] as const);
   const clients = joinClients(authority.root.certificate);
-  const servesOldScripts = trust.mode === "both";
   const secret = joinSecretOf(authority.secret);
   return {
     guests: {
@@ -58,15 +55,9 @@ export async function planGuests(start: RunStart): Promise<GuestPlan> {
       retired: retiredNumbers(start, settings.generation, previous),
       client: sha256(clients.at(-1) ?? ""),
       root,
-      servesOldScripts,
+      servesOldScripts: false,
     },
-    joining: {
-      secret,
-      server: await joinCertificate(authority),
-      issuers,
-      clients,
-      servesOldScripts,
-    },
+    joining: { secret, server: await joinCertificate(authority), issuers, clients },
   };
 }
 

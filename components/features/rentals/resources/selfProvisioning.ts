@@ -7,15 +7,14 @@ import { type GoalOptions } from "../../../fleet/run/goals";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { planOptionsOf } from "../../../fleet/settings/planOptions";
 import { sha256 } from "../../../host/digest";
-import { FLEET_SECRET } from "../../../host/forwarderNames";
 import { EMPTY_PART, staged } from "../../../host/hostPart";
 import { BASE } from "../../../host/names";
 import { type HostPart } from "../../../host/spec";
 import { ACCESS_TOKEN } from "../../tunnels/part";
-import { guestBundle, sharedSecretBundle } from "../bundles";
+import { guestBundle } from "../bundles";
 import { JOIN_POLICY, joinSecretsPart, renderJoinPolicy } from "../joinPart";
 import { planPlaceholder } from "../placeholder";
-import { keyForBoth, startKey } from "../startKey";
+import { startKey } from "../startKey";
 import { START_PROVIDERS } from "../startScript";
 import { type Joining } from "./guests";
 
@@ -26,7 +25,6 @@ export interface SelfProvisioning {
 }
 
 /**
- * @param joining undefined in a fleet without identities
  * @throws ConfigError if the settings for a provider's machines do not describe a valid host
  */
 export function selfProvisioning(
@@ -37,13 +35,11 @@ export function selfProvisioning(
   const { config, plan, inventory } = start;
   const { selfProvisioning: settings, state } = config;
   const voter = plan.hosts.get(plan.entry[0] ?? "");
-  if (!settings || !inventory.fleet || voter?.action !== "deploy" || state === "absent")
+  if (!settings || !joining || !inventory.fleet || voter?.action !== "deploy" || state === "absent")
     return { options, outputs: {} };
   const { generation } = settings;
   const secrets = (options.parts?.(voter, undefined) ?? []).flatMap((part) => part.secrets);
   const access = secrets.find(({ path }) => path === ACCESS_TOKEN);
-  const fleetSecret = secrets.find(({ path }) => path === FLEET_SECRET)?.content ?? "";
-  const servesOldScripts = joining?.servesOldScripts ?? true;
 
   // This maps each path to its text. The files go beside the list of nodes, where the forwarder looks for them.
   const texts = new Map<string, string>();
@@ -54,25 +50,15 @@ export function selfProvisioning(
     const host = planPlaceholder(inventory.fleet, provider, given, planOptionsOf(config));
     if (typeof host === "string")
       throw new ConfigError(`p2p:selfProvisioning.${provider}: ${host}`);
-    const source = { host, options, generation, access };
-    const keyFrom = (secret: string, expires: boolean): string => {
-      const key = { provider, generation, secret, expires, access: access?.content || null };
-      return startKey(key, new Date(start.now));
-    };
-    if (servesOldScripts) {
-      texts.set(`${BASE}/paths/start-${provider}.json`, sharedSecretBundle(source));
-      keys[provider] = keyFrom(fleetSecret, true);
-    }
-    if (joining) {
-      texts.set(`${BASE}/paths/guest-${provider}.json`, guestBundle(source));
-      const [old, key] = [keys[provider], keyFrom(joining.secret, settings.keysExpire)];
-      keys[provider] = old === undefined ? key : keyForBoth(old, key);
-    }
+    texts.set(
+      `${BASE}/paths/guest-${provider}.json`,
+      guestBundle({ host, options, generation, access }),
+    );
+    const key = { provider, generation, secret: joining.secret, expires: settings.keysExpire };
+    keys[provider] = startKey({ ...key, access: access?.content || null }, new Date(start.now));
   }
-  if (joining) {
-    const policy = { ...settings, inventory: inventory.fleet.names, clients: joining.clients };
-    texts.set(JOIN_POLICY, renderJoinPolicy(policy));
-  }
+  const policy = { ...settings, inventory: inventory.fleet.names, clients: joining.clients };
+  texts.set(JOIN_POLICY, renderJoinPolicy(policy));
   return {
     outputs: { nodeKeys: pulumi.secret(keys) },
     options: withVoterFiles(options, plan.entry, texts, joining),
@@ -84,13 +70,13 @@ function withVoterFiles(
   options: GoalOptions,
   voters: readonly string[],
   texts: ReadonlyMap<string, string>,
-  joining: Joining | undefined,
+  joining: Joining,
 ): GoalOptions {
   const files = { ...EMPTY_PART, files: [...texts].map(([path, text]) => staged(path, text)) };
   const partsOf = ({ name, connection }: DeployHostPlan): HostPart[] => {
     if (!voters.includes(name)) return [];
-    const issuer = joining?.issuers.get(name);
-    if (!joining || !issuer) return [files];
+    const issuer = joining.issuers.get(name);
+    if (!issuer) return [files];
     return [files, joinSecretsPart({ ...joining, issuer }, connection.user)];
   };
   const contents = [...texts.values()].map((text) => [sha256(text), text] as const);

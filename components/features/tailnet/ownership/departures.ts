@@ -47,7 +47,7 @@ function whyNotDeleted(
     return `the stack is not known to have deployed to ${name}; if that is the host's, delete it in the admin console`;
   if (isOnlyWayBack(host, evidence))
     return "SSH goes through it, so putting the entry back could not restore the host; if it is gone for good, delete the device in the admin console";
-  if (revocation === "no") return "without p2p:identity, only status: retired deletes a device";
+  if (revocation === "no") return "without forwarders, only status: retired deletes a device";
   return undefined;
 }
 

@@ -37,9 +37,7 @@ const OWN: ReadonlySet<string> = new Set([
 export const SHARED_SECRETS = [
   "clusterToken",
   "cloudflareSecret",
-  "fleetSecret",
   "identitySecret",
-  "joinAccess",
   "proxyLogins",
   "relaySecret",
   "relayUrl",

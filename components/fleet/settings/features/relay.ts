@@ -37,7 +37,7 @@ const keys = {
   }),
   open: flag(false).meta({
     description:
-      "`true`: our own relays admit nodes from any address, and every node gets a path over them. It opens their forwarders' port while `p2p:identity` is `required`. `p2p:relay: open` is short for it.",
+      "`true`: our own relays admit nodes from any address, and every node gets a path over them. It opens their forwarders' port. `p2p:relay: open` is short for it.",
   }),
   nats: optional(nats).meta({
     description:

@@ -25,14 +25,13 @@ const machinesByProvider = Object.fromEntries(
 export const selfProvisioning = feature({
   ...machinesByProvider,
   generation: count(1, 999_999).meta({
-    description: "Increase it to revoke every start key, and with `p2p:identity` every guest.",
+    description: "Increase it to revoke every start key and every guest.",
   }),
   joinsPerHour: count(60, 10_000).meta({
-    description: "With `p2p:identity`: how many machines each voter admits within an hour.",
+    description: "How many machines each voter admits within an hour.",
   }),
   keysExpire: flag(true).meta({
-    description:
-      "With `p2p:identity`: `false` keeps containers' start keys valid until `generation` changes.",
+    description: "`false` keeps containers' start keys valid until `generation` changes.",
   }),
 });
 

@@ -34,7 +34,7 @@ export interface NodeList {
     /** Which nodes that joined by a start script are admitted. */
     readonly guests?: object;
     readonly serial?: number;
-    /** The fleet's secret counts in no name; for hosts that missed the run which made identities required. */
+    /** Tells forwarders of 0.13.0 that have missed a run to accept the shared secret in no name. */
     readonly tlsOnly?: true;
   };
   readonly nodes: Readonly<Record<string, NodeEntry>>;

@@ -29,7 +29,7 @@ describe("a run", () => {
   beforeEach(async () => {
     stack = new SimulatedStack(["h1", "h2", "h3"]);
     stack.edit("h2", { training_enabled: false });
-    const paths = { paths: { enabled: true }, fleetSecret: "the first secret of the fleet" };
+    const paths = { paths: { enabled: true } };
     stack.settings = { source: sourceAt(1), ...paths, standby: "h2" };
     stack.hosts.handlers.push((_, { command }) =>
       command.includes(" prefetch ") ? '{"obstacle": null}' : undefined,

@@ -9,7 +9,7 @@ import { RINGRIFT_COPIES } from "../../../../components/ringrift/copies";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 
 const { games: GAMES, "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;
-const PATHS = { fleetSecret: "", paths: '{"enabled":true}' };
+const PATHS = { identitySecret: "", paths: '{"enabled":true}' };
 const HOSTS = [
   { name: "l", action: "deploy", coordinator: true, trains: true },
   { name: "gpu-1", action: "deploy", coordinator: false, trains: true },

@@ -47,11 +47,10 @@ it("ignores the comment of the host key", async () => {
 });
 
 it.each([
-  [" \n", "", /blank/],
-  ["short", "", /fewer than 32/],
-  [`${SECRET}\nshort`, "", /fewer than 32/],
-  [`${SECRET}1\n${SECRET}2\n${SECRET}3`, "", /more than two lines/],
-  [SECRET, `other\n${SECRET}\n`, /same as p2p:fleetSecret/],
-])("refuses the secret %j", (secret, fleetSecret, why) => {
-  expect(whyUnusableSecret(secret, fleetSecret)).toMatch(why);
+  [" \n", /blank/],
+  ["short", /fewer than 32/],
+  [`${SECRET}\nshort`, /fewer than 32/],
+  [`${SECRET}1\n${SECRET}2\n${SECRET}3`, /more than two lines/],
+])("refuses the secret %j", (secret, why) => {
+  expect(whyUnusableSecret(secret)).toMatch(why);
 });

@@ -7,7 +7,7 @@ import { pathsFeature } from "../../../../components/features/paths/feature";
 import { Features } from "../../../../components/fleet/run/hooks";
 import { PartialRun } from "../../../../components/fleet/run/leftOut";
 import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
-import { FLEET_SECRET, NODES } from "../../../../components/host/forwarderNames";
+import { NODES } from "../../../../components/host/forwarderNames";
 import { planOf, reporting } from "./fleet";
 
 const [OLD, NEW] = ["o".repeat(32), "n".repeat(32)];
@@ -28,7 +28,6 @@ afterEach(() => jest.restoreAllMocks());
 
 interface Run {
   readonly after?: { memory: unknown };
-  readonly mode?: string;
   readonly secret?: string;
   readonly hosts?: Parameters<typeof planOf>[0];
   readonly voters?: string[];
@@ -40,12 +39,9 @@ interface Run {
 
 let clock = 2_000_000_000;
 
-async function run({ after, mode = "required", secret = OLD, hosts, voters, ...more }: Run = {}) {
-  const given: Record<string, string> = { identity: mode, paths: '{"enabled": true}' };
-  const names = ["fleetSecret", "identitySecret"];
+async function run({ after, secret = OLD, hosts, voters, ...more }: Run = {}) {
   const config = {
-    ...readSettings({ names, get: (name) => given[name] }).settings,
-    fleetSecret: pulumi.secret("the secret of the fleet"),
+    ...readSettings({ names: ["identitySecret"], get: () => undefined }).settings,
     identitySecret: pulumi.secret(secret),
     ...more.config,
   };
@@ -65,7 +61,7 @@ async function run({ after, mode = "required", secret = OLD, hosts, voters, ...m
   };
   const features = await Features.begin([identityFeature, pathsFeature], start as never);
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
-  const facts = more.seen ?? everybody(reporting({ mode }));
+  const facts = more.seen ?? everybody(reporting({ mode: "required" }));
   features.revise(new Map(deployed.map(({ name }) => [name, facts[name] as never])));
   const tasks = deployed.map(({ name }) => {
     const step = { spec: {}, decision: { kind: facts[name] ? "in-order" : "waiting" } };
@@ -165,32 +161,23 @@ describe("the list of nodes", () => {
   });
 });
 
-describe("a migration", () => {
-  const begin = () => run({ mode: "both", seen: everybody(reporting(null)) });
-  const tlsOnly = ({ list }: { list: { nodes: Record<string, { tlsOnly?: true }> } }) =>
-    Object.keys(list.nodes).filter((name) => list.nodes[name]?.tlsOnly);
+describe("a fleet that 0.13.0 has left in the mode both", () => {
+  /** @param tlsOnly the nodes that were seen to use their certificates */
+  async function begin(tlsOnly: readonly string[] = []) {
+    const memory = (await run()).memory!;
+    const nodes = Object.entries(memory.nodes).map(([name, entry]) => [
+      name,
+      { ...entry, tlsOnly: tlsOnly.includes(name) || undefined },
+    ]);
+    return { memory: { ...memory, mode: "both", nodes: Object.fromEntries(nodes) } };
+  }
 
-  it("takes the fleet's secret from hosts without changing the service", async () => {
-    const both = await begin();
-    const required = await run({ after: both });
-    const paths = ({ partOf }: typeof both) => partOf("w1").secrets.map(({ path }) => path);
-    expect(paths(both)).toEqual([FLEET_SECRET, `${FLEET_SECRET}.pem`, IDENTITY_FILE]);
-    expect(paths(required)).toEqual([IDENTITY_FILE]);
-    expect(required.partOf("w1").services).toEqual(both.partOf("w1").services);
-    expect([required.notices, warnings]).toEqual([[], []]);
-  });
-
-  it("marks nodes as tlsOnly once they are ready, and keeps the mark while they are away", async () => {
-    const first = await begin();
-    const seen = { h1: reporting(), w1: reporting() };
-    const second = await run({ after: first, mode: "both", seen });
-    const third = await run({ after: second, mode: "both", seen: { h1: reporting() } });
-    expect([first, second, third].map(tlsOnly)).toEqual([[], ["h1", "w1"], ["h1", "w1"]]);
-  });
-
-  it("marks nobody while a forwarder cannot use its certificate", async () => {
-    const seen = { ...everybody(reporting()), w2: reporting({ ready: false }) };
-    expect(tlsOnly(await run({ after: await begin(), mode: "both", seen }))).toEqual([]);
+  it("requires certificates without a warning, and tells forwarders of 0.13.0 so", async () => {
+    const seen = everybody(reporting({ mode: "both" }));
+    const { list, notices, memory, partOf } = await run({ after: await begin(), seen });
+    expect(partOf("w1").secrets.map(({ path }) => path)).toEqual([IDENTITY_FILE]);
+    expect(list).toMatchObject({ tlsOnly: true, nodes: { w1: { tlsOnly: true } } });
+    expect([memory?.mode, notices, warnings]).toEqual(["required", [], []]);
   });
 
   it("names who would be cut off: unreachable, in maintenance, or not in the inventory", async () => {
@@ -203,18 +190,8 @@ describe("a migration", () => {
   });
 
   it("does not name an unreachable host that was seen ready", async () => {
-    const ready = await run({ after: await begin(), mode: "both" });
+    const ready = await begin(["h1", "w1", "w2"]);
     expect((await run({ after: ready, seen: { h1: reporting() } })).notices).toEqual([]);
-  });
-
-  it("is not skipped by a stack that looks new, but has running forwarders", async () => {
-    const unset = run({ mode: "", previous: { hosts: {} }, seen: everybody(reporting(null)) });
-    await expect(unset).rejects.toThrow("set it to both first");
-  });
-
-  it("warns if it skips both", async () => {
-    await run({ seen: everybody(reporting(null)) });
-    expect(warnings).toEqual([expect.stringContaining("run up with both first")]);
   });
 });
 

@@ -30,7 +30,7 @@ export function planOf(changes: Changes = {}, voters?: string[]): FleetPlan {
   return plan;
 }
 
-/** Facts of a host with a forwarder. @param identity null: it knows only the fleet's secret */
+/** Facts of a host with a forwarder. @param identity null: it is of an earlier release, and knows only the shared secret */
 export function reporting(identity: Partial<IdentityFact> | null = {}) {
   const usual = { mode: "both", ready: true, problem: null, fingerprint: null, serial: 1 };
   return {

@@ -1,5 +1,4 @@
-import * as pulumi from "@pulumi/pulumi";
-import { certificatesOf } from "../../../../components/features/paths/certificates";
+import { type FleetIdentity } from "../../../../components/features/identity/resources/fleetIdentity";
 import { openPaths } from "../../../../components/features/paths/resources";
 import { type FleetConfig } from "../../../../components/fleet/run/fleetConfig";
 import { sha256 } from "../../../../components/host/digest";
@@ -14,9 +13,14 @@ hosts:
   new: {ssh_host: 192.0.2.9, p2p_number: 2, p2p_enabled: true, ringrift_path: ~/r}
 `;
 const BARE = { numbers: {}, leftNumbers: [] };
+/** ../identity/feature.test.ts covers what the real one adds to the list. */
+const IDENTITY = {
+  complete: (list: unknown) => list,
+  of: () => ({ roots: "", own: null }),
+} as unknown as FleetIdentity;
 const NOW = "2026-11-20T12:00:00.000Z";
 
-async function open(
+function open(
   changes: Partial<FleetConfig> = {},
   previous: Parameters<typeof openPaths>[3] = BARE,
   text = ENTRY,
@@ -24,7 +28,6 @@ async function open(
   const paths = readPaths({ enabled: true }, () => undefined);
   const config = {
     paths,
-    fleetSecret: pulumi.secret("a fleet secret of some length"),
     tailnet: null,
     cloudflare: null,
     relay: null,
@@ -37,7 +40,7 @@ async function open(
   });
   const plan = inventory.plan;
   if (!plan) throw new Error("no plan");
-  const opened = await openPaths(config, plan, inventory, previous, NOW);
+  const opened = openPaths(config, plan, inventory, previous, NOW, { identity: IDENTITY });
   const of = (name: string) => {
     const host = plan.hosts.get(name);
     if (host?.action !== "deploy") throw new Error(name);
@@ -48,7 +51,6 @@ async function open(
     return {
       nodes: JSON.parse(opened.staged.get(file("nodes.json")?.digest ?? "") ?? "null") as unknown,
       settings: JSON.parse(own && "text" in own ? own.text : "null") as Record<string, unknown>,
-      secrets: part.secrets,
     };
   };
   return { of, opened };
@@ -62,18 +64,18 @@ const METHODS = ["tailscale", "cloudflare", "direct"];
 const entry = "https://p2p.example.org";
 
 describe("openPaths", () => {
-  it("tells forwarders that the inventory states an order, even if it is the default one", async () => {
+  it("tells forwarders that the inventory states an order, even if it is the default one", () => {
     const text = ENTRY.replace("p2p_number: 1,", "$& p2p_url: 'https://h1.example.org',");
     const stated = text.replace(
       "{cloudflare_",
       "{methods: [tailscale, cloudflare, direct, relay], cloudflare_",
     );
-    expect((await open({}, BARE, text)).of("h1").nodes).not.toHaveProperty("keepsOrder");
-    expect((await open({}, BARE, stated)).of("h1").nodes).toHaveProperty("keepsOrder", true);
+    expect(open({}, BARE, text).of("h1").nodes).not.toHaveProperty("keepsOrder");
+    expect(open({}, BARE, stated).of("h1").nodes).toHaveProperty("keepsOrder", true);
   });
 
-  it("lets only a host that knows just the entry learn the nodes there", async () => {
-    const { of, opened } = await open();
+  it("lets only a host that knows just the entry learn the nodes there", () => {
+    const { of, opened } = open();
     expect(of("new").nodes).toEqual({ methods: METHODS, entry, learn: true, nodes: NODES });
     expect(of("h1").nodes).toEqual({ methods: METHODS, entry, nodes: NODES });
     expect([of("new").settings["servesEntry"], of("h1").settings["servesEntry"]]).toEqual([
@@ -85,40 +87,27 @@ describe("openPaths", () => {
     for (const [digest, text] of opened.staged) expect(sha256(text)).toBe(digest);
   });
 
-  it("gives the entry's token to hosts of a stack that does not create it", async () => {
-    const token = '{"client_id": "planted.access", "client_secret": "planted"}';
-    const { of } = await open({ joinAccess: pulumi.secret(token) });
-    expect(of("new").settings["accessFile"]).toBe("/etc/ringrift/access-token.json");
-    expect(of("new").secrets.map(({ path, content }) => [path, content])).toEqual([
-      ["/etc/ringrift/fleet-secret", "a fleet secret of some length\n"],
-      ["/etc/ringrift/fleet-secret.pem", await certificatesOf("a fleet secret of some length")],
-      ["/etc/ringrift/access-token.json", `${token}\n`],
-    ]);
-    const without = (await open()).of("new");
-    expect([without.settings["accessFile"], without.secrets.length]).toEqual([undefined, 2]);
-  });
-
-  it("names devices of a tailnet that this stack joins hosts to, and no address of an earlier run", async () => {
+  it("names devices of a tailnet that this stack joins hosts to, and no address of an earlier run", () => {
     const tailnet = {} as FleetConfig["tailnet"];
     const device = (name: string) => ({ device: name, deviceTag: "tag:unknown-nodes" });
-    expect((await open({ tailnet })).of("h1").nodes).toEqual({
+    expect(open({ tailnet }).of("h1").nodes).toEqual({
       methods: METHODS,
       entry,
       nodes: { h1: { ...NODES.h1, ...device("h1") }, new: { ...NODES.new, ...device("new") } },
     });
   });
 
-  it("fails when a number still belongs to another node", async () => {
+  it("fails when a number still belongs to another node", () => {
     const previous = { ...BARE, numbers: { gone: 2 } };
-    await expect(open({}, previous)).rejects.toThrow(
+    expect(() => open({}, previous)).toThrow(
       "hosts.new: number 2 was gone's in the last run, and daemons may still know gone by it; " +
         "choose another p2p_number, or wait until it has been unused for 14 days",
     );
   });
 
-  it("adds nothing when paths are off", async () => {
+  it("adds nothing when paths are off", () => {
     const plan = loadInventory(ENTRY, "hosts.yaml");
-    const { part, staged } = await openPaths(
+    const { part, staged } = openPaths(
       { paths: null } as FleetConfig,
       plan.plan as NonNullable<typeof plan.plan>,
       plan,

@@ -8,11 +8,7 @@ import { policyPart } from "../../../../components/features/tailnet/policy";
 import { planTunnels } from "../../../../components/features/tunnels/plan";
 import { renderNodes } from "../../../../components/fleet/state/nodes/list";
 import { sha256 } from "../../../../components/host/digest";
-import {
-  FLEET_CERTIFICATES,
-  FLEET_SECRET,
-  NODES,
-} from "../../../../components/host/forwarderNames";
+import { NODES } from "../../../../components/host/forwarderNames";
 import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../../components/host/names";
 import { renderActivate, renderPrepare, renderSecrets } from "../../../../components/host/render";
 import { listPythonFiles } from "../../../../components/host/sources";
@@ -58,8 +54,7 @@ const settings = () => {
 const optionsOf = (plan: FleetPlan, more: Partial<PartOptions> = {}): PartOptions => ({
   settings: settings(),
   nodes: renderNodes(plan, { nodes: {}, entry: null }),
-  secret: { text: "secret\n", digest: "keyed" },
-  certificates: { text: "PEM\n", digest: "keyed" },
+  identity: { roots: "PEM\n", own: { text: "planted-secret\n", digest: "keyed" } },
   tailnet: "tun",
   accessFile: null,
   servesEntry: false,
@@ -243,7 +238,7 @@ describe("the files of a host", () => {
       user: "root",
       tools: [],
       files: ["/opt/ringrift-p2p/paths/forwarder.py"],
-      secrets: { "/etc/ringrift/fleet-secret": "keyed" },
+      secrets: { "/etc/ringrift/node-identity.pem": "keyed" },
       ready: { url: "http://127.0.0.1:8778/ready" },
       readySeconds: 30,
       restartSeconds: 1,
@@ -257,7 +252,11 @@ describe("the files of a host", () => {
       adminPort: 8778,
       tailnet: "userspace",
       socks: "127.0.0.1:1055",
-      secretFile: FLEET_SECRET,
+      identity: {
+        mode: "required",
+        file: "/etc/ringrift/node-identity.pem",
+        roots: "/opt/ringrift-p2p/paths/roots.pem",
+      },
       accessFile: "/etc/access",
       servesEntry: true,
       releaseFile: RELEASE_FILE,
@@ -272,14 +271,18 @@ describe("the files of a host", () => {
   });
 
   it("keep the secret out of everything that others can read", () => {
-    const options = optionsOf(plan, { secret: { text: "planted-secret\n", digest: "keyed" } });
+    const options = optionsOf(plan);
     const parts = [forwarderPart(host, options)];
     const render = { inventory: null, clusterToken: null, parts };
     const readable = JSON.stringify([renderPrepare(host, render), renderActivate(host, render)]);
     expect(readable).not.toContain("planted-secret");
     expect(renderSecrets(host, null, parts).files).toEqual([
-      { path: FLEET_SECRET, content: "planted-secret\n", digest: "keyed", owner: "root" },
-      { path: FLEET_CERTIFICATES, content: "PEM\n", digest: "keyed", owner: "root" },
+      {
+        path: "/etc/ringrift/node-identity.pem",
+        content: "planted-secret\n",
+        digest: "keyed",
+        owner: "root",
+      },
     ]);
   });
 

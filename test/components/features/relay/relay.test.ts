@@ -21,7 +21,7 @@ async function parts(relay: unknown, secrets: Record<string, string>, text = HOS
   pulumi.runtime.setAllConfig({
     "p2p:relay": JSON.stringify(relay),
     "p2p:paths": JSON.stringify({ enabled: true }),
-    "p2p:fleetSecret": "a fleet secret for tests",
+    "p2p:identitySecret": "an identity secret for the tests of relays",
     ...secrets,
   });
   const config = readConfig();

@@ -11,14 +11,14 @@ import {
 import { natsProgram } from "../../../../components/features/relay/nats";
 import { type Program, type ProgramOptions } from "../../../../components/features/relay/program";
 import { rabbitProgram } from "../../../../components/features/relay/rabbitmq";
-import { reloadingRedisProgram } from "../../../../components/features/relay/redis";
+import { redisProgram } from "../../../../components/features/relay/redis";
 import { type Broker, brokerServer, type Kind } from "./brokerServers";
 
 export const SECRET = "a secret of the stack";
 const ARCHIVE = { version: "2.9.10", sha256: { x86_64: null, aarch64: null } };
 const PROGRAMS: Readonly<Record<Kind, (options: ProgramOptions) => Program>> = {
   nats: (options) => natsProgram(ARCHIVE, null, options),
-  redis: (options) => reloadingRedisProgram("5:7.0.15-1", null, options, "planted-admin"),
+  redis: (options) => redisProgram("5:7.0.15-1", null, options, "planted-admin"),
   rabbitmq: (options) => rabbitProgram("3.10.8-1", null, options),
 };
 

@@ -34,13 +34,13 @@ import { readPaths } from "../../fleet/settings/readers";
 import { Box } from "../../host/box";
 import { NO_SETTINGS } from "../../noSettings";
 
-// Runs what a voter sends to a new node in an empty container. startKey.slow.test.ts covers the transfer.
+// Runs what a voter sends to a new node in an empty container. join.slow.test.ts covers the transfer.
 const FLEET = `p2p_voters: [h1]
 hosts:
   h1: {ssh_host: 192.0.2.7, status: ready, p2p_enabled: true, ringrift_path: ~/ringrift/ai-service}
 `;
 const NAME = "vast-4711003";
-const SECRET = "a fleet secret that was planted";
+const SECRET = "an identity secret that was planted here";
 const obstacle = Box.obstacle();
 const inBox = describeUnless(obstacle);
 jest.setTimeout(900_000);
@@ -51,7 +51,7 @@ async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
     ...readConfig(NO_SETTINGS),
     paths,
     firewall: null,
-    fleetSecret: pulumi.secret(SECRET),
+    identitySecret: pulumi.secret(SECRET),
     healthSeconds: 300,
     packageIndex: { kind: "wheelhouse", path: "/tmp/wheels" },
     selfProvisioning: setting.parse({ vast: { ringrift_path: "/srv/ringrift" } }),
@@ -88,35 +88,16 @@ async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
   return { ...made, plan, wishes: makeGoals(plan, made.options) };
 }
 
-/** The response of the voter's forwarder: the staged text with the secrets from its own disk. */
-async function handedOn(): Promise<string> {
-  const { options, wishes } = await fleet(FLEET);
-  const [voter] = wishes;
-  if (voter?.prepare.state !== "present") throw new Error("no voter");
-  const file = voter.prepare.files.find(({ path }) => path.endsWith("/paths/start-vast.json"));
-  const text = options.staged?.get(file?.digest ?? "") ?? "";
-  expect(text).not.toMatch(/planted/);
-  const bundle = JSON.parse(text) as { secrets: { files: { path: string; content?: string }[] } };
-  const own = new Map(voter.secrets?.files.map(({ path, content }) => [path, content]));
-  for (const one of bundle.secrets.files) one.content = own.get(one.path) ?? "missing";
-  return JSON.stringify(bundle);
-}
-
-/** The same for a guest, in a fleet that requires identities and a cluster token. */
-async function handedToGuest(): Promise<string> {
-  const identitySecret = "an identity secret that was planted here";
-  const { wishes } = await fleet(FLEET, {
-    identity: "required",
-    identitySecret: pulumi.secret(identitySecret),
-    requireAuth: true,
-  });
+/** The response of the voter's forwarder: the staged text with the guest's certificate. */
+async function handedOn(requireAuth: boolean): Promise<string> {
+  const { wishes } = await fleet(FLEET, { requireAuth });
   const text = [...(wishes[0]?.contents.values() ?? [])].find((one) =>
-    one.includes('"guest":true'),
+    one.includes('"placeholder":'),
   );
   const bundle = JSON.parse(text ?? "") as {
     secrets: { files: { source: string; content?: string }[] };
   };
-  const issuer = await guestIssuer(await authorityOf(identitySecret), "a voter");
+  const issuer = await guestIssuer(await authorityOf(SECRET), "a voter");
   const dnsName = `g${hashNumber(NAME)}.gen1.guest.p2p.internal`;
   const key = keyFromSeed(randomBytes(32));
   const own = await issue({ name: NAME, key, issuer, usage: { kind: "peer", dnsName } });
@@ -144,7 +125,7 @@ describe("selfProvisioning", () => {
     const { wishes, outputs } = await fleet(FLEET + more);
     const has = wishes.map(({ name, prepare }) => [
       name,
-      prepare.state === "present" && prepare.files.some(({ path }) => path.includes("/start-")),
+      prepare.state === "present" && prepare.files.some(({ path }) => path.includes("/guest-")),
     ]);
     expect(has).toEqual([
       ["h1", true],
@@ -154,7 +135,7 @@ describe("selfProvisioning", () => {
   });
 });
 
-describe("selfProvisioning with identities", () => {
+describe("a guest's bundle", () => {
   const WORKER = "  h2: {ssh_host: 192.0.2.8, p2p_enabled: true, ringrift_path: ~/r}\n";
 
   interface Bundle {
@@ -162,19 +143,14 @@ describe("selfProvisioning with identities", () => {
     readonly specs: { none: { prepare: { files: { path: string; text?: string }[] } } };
   }
 
-  async function deployed(identity: "both" | "required", fleetSecret = SECRET) {
-    const { wishes } = await fleet(FLEET + WORKER, {
-      identity,
-      identitySecret: pulumi.secret("an identity secret that was planted here"),
-      fleetSecret: pulumi.secret(fleetSecret),
-      requireAuth: true,
-    });
+  async function deployed() {
+    const { wishes } = await fleet(FLEET + WORKER, { requireAuth: true });
     const [voter, worker] = wishes as [HostGoal, HostGoal];
     const filesOf = ({ prepare }: HostGoal) => (prepare.state === "present" ? prepare.files : []);
     const joinFiles = (goal: HostGoal) =>
       [...filesOf(goal), ...(goal.secrets?.files ?? [])]
         .map(({ path }) => basename(path))
-        .filter((name) => /^(join|guest|start-)/.test(name));
+        .filter((name) => /^(join|guest)/.test(name));
     const bundle = (name: string) => {
       const digest = filesOf(voter).find(({ path }) => path.endsWith(name))?.digest ?? "";
       const text = voter.contents.get(digest) ?? "";
@@ -186,11 +162,10 @@ describe("selfProvisioning with identities", () => {
     return { voter: joinFiles(voter), worker: joinFiles(worker), bundle };
   }
 
-  it.each(["both", "required"] as const)("%s: a guest gets no shared secret", async (mode) => {
-    const { voter, worker, bundle } = await deployed(mode);
+  it("has no secret that other nodes have", async () => {
+    const { voter, worker, bundle } = await deployed();
     expect(worker).toEqual([]);
     expect(voter).toEqual([
-      ...(mode === "both" ? ["start-vast.json"] : []),
       "guest-vast.json",
       "join.json",
       "join-secret",
@@ -203,20 +178,6 @@ describe("selfProvisioning with identities", () => {
       ["node-identity.pem", "certificate"],
     ]);
     expect(settings).toMatchObject({ identity: { mode: "required" } });
-    expect(settings).not.toHaveProperty("secretFile");
-  });
-
-  it("both: an old start script gets what it got before, and no voter's key", async () => {
-    const { files, settings } = (await deployed("both")).bundle("start-vast.json");
-    const names = ["cluster-token-01234567", "fleet-secret", "fleet-secret.pem"];
-    expect(files.map(({ path }) => basename(path))).toEqual(names);
-    expect(settings).not.toHaveProperty("identity");
-  });
-
-  it("marks the fleet's secret as incomplete during a rotation", async () => {
-    const { bundle } = await deployed("both", `${SECRET}\nthe fleet secret before it`);
-    const marks = bundle("start-vast.json").files.map(({ digest }) => digest.endsWith("-first"));
-    expect(marks).toEqual([false, true, true]);
   });
 });
 
@@ -224,7 +185,7 @@ inBox("a container", () => {
   let box: Box;
   beforeAll(async () => {
     box = await Box.create();
-    box.sh("cat > /run/bundle.json", await handedOn());
+    box.sh("cat > /run/bundle.json", await handedOn(false));
   });
   afterAll(() => box.destroy());
 
@@ -274,8 +235,8 @@ inBox("a container", () => {
     expect(drift.filter((what) => !/distributed_hosts|nodes\.json|^agent$/.test(what))).toEqual([]);
   });
 
-  it("becomes a guest with a new script: it loses the shared secrets, and keeps a token of its own", async () => {
-    box.sh("cat > /run/bundle.json", await handedToGuest());
+  it("has no secret of the fleet, and keeps a token of its own if one is required", async () => {
+    box.sh("cat > /run/bundle.json", await handedOn(true));
     expect(become()).toContain(`${NAME} is a node of the fleet\n`);
     expect(box.sh("grep -rl planted /etc/ringrift /opt/ringrift-p2p/paths || true")).toBe("");
     const summary = JSON.parse(box.sh("curl -s http://127.0.0.1:8778/summary")) as object;

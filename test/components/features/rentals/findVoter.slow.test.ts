@@ -19,7 +19,8 @@ const peer = (address: string, Tags?: string[]) => ({
 });
 
 /** Runs the printed program until it has joined, or has said that it cannot. */
-async function start(peers: readonly object[], pin?: string) {
+async function start(peers: readonly object[]) {
+  const pin = sha256(CLIENT);
   const asked: string[] = [];
   const proxy = createServer(({ url = "" }, response) => {
     const { hostname } = new URL(url);
@@ -41,7 +42,7 @@ async function start(peers: readonly object[], pin?: string) {
   const [, program = ""] = /<<'ask.py'\n([^]*)\nask.py\n/.exec(script) ?? [];
   const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   const words = [program.replace("localhost:1055", address), "aws-1", "", "8779", ""];
-  const child = spawn("python3", ["-c", ...words, ...(pin ? [pin] : [])], {
+  const child = spawn("python3", ["-c", ...words, pin], {
     env: { PATH: `${folder}:${process.env["PATH"]}` },
   });
   let log = "";
@@ -60,30 +61,25 @@ it.each([[undefined], [["tag:servers"]], [["tag:vast-nodes"]]])(
   "joins at a voter with the tags %j, without waiting for a device that is silent",
   async (tags) => {
     const peers = [peer(SILENT, tags), peer(IMPOSTOR), peer(WORKER), peer(VOTER, tags)];
-    const { log } = await start(peers, sha256(CLIENT));
+    const { log } = await start(peers);
     expect(log).toContain(`joined at http://${VOTER}:8779`);
     expect(log).not.toContain("timed out");
   },
 );
 
 it("asks nobody else if a tagged voter answers", async () => {
-  const { asked } = await start([peer(WORKER), peer(VOTER, ["tag:p2p-voters"])], sha256(CLIENT));
+  const { asked } = await start([peer(WORKER), peer(VOTER, ["tag:p2p-voters"])]);
   expect(asked).toEqual([VOTER]);
 });
 
-it("asks no voter of another fleet for a shared secret", async () => {
-  const { asked } = await start([peer(WORKER), peer(VOTER, ["tag:staging-p2p-voters"])]);
-  expect(asked).toEqual([WORKER]);
-});
-
-describe.each([sha256(CLIENT), undefined])("the log, with the pin %s", (pin) => {
+describe("the log", () => {
   it("says that there is nobody to ask", async () => {
-    const { log } = await start([{ ...peer(VOTER), Online: false }], pin);
+    const { log } = await start([{ ...peer(VOTER), Online: false }]);
     expect(log).toMatch(/^no voter admits this machine yet: 0 .*policy/);
   });
 
   it("has each refusal once", async () => {
-    const { log } = await start([peer(WORKER), peer("100.64.0.9", ["tag:servers"])], pin);
+    const { log } = await start([peer(WORKER), peer("100.64.0.9", ["tag:servers"])]);
     expect(log.match(/HTTP Error 404/g)).toHaveLength(1);
     expect(log).toContain("no voter admits this machine yet: 2 ");
   });

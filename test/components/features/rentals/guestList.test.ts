@@ -75,7 +75,6 @@ it("keeps the issuer of a voter in maintenance, but not of a former voter or ano
 
 it("says when templates have to be replaced", () => {
   const both = { ...GUESTS, servesOldScripts: true };
-  expect(templateWarning(both, undefined, false)).toMatch(/still given the fleet's secret/);
   for (const last of [undefined, both])
     expect(templateWarning(GUESTS, last, false)).toMatch(/are refused.*replace the start scripts/);
   expect(templateWarning({ ...GUESTS, root: "new" }, GUESTS, false)).toMatch(/ends all guests/);

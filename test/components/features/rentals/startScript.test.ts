@@ -19,6 +19,7 @@ const DOORS: FleetEntryPoints = {
   entry: "https://p2p.a-rather-long-name-of-a-zone.example.com",
   port: 8779,
   caFile: "/etc/ssl/certs/own-authority.pem",
+  client: SUM,
 };
 
 /** The text that the script unpacks and runs. */
@@ -36,19 +37,18 @@ describe("the start script of a machine that becomes a node", () => {
       expect(execFileSync("sh", ["-n"], { input: text, encoding: "utf8" })).toBe("");
   });
 
-  it("pins the join client in a fleet with identities, and still fits", () => {
+  it("pins the join client, and still fits", () => {
     const client = createHash("sha256").update("a client").digest("hex");
     const script = renderStartScript("vast", TAILNET, { ...DOORS, client });
     expect(script.length).toBeLessThanOrEqual(4048);
     expect(unpacked(script)).toContain(`${DOORS.port} "${DOORS.caFile ?? ""}" ${client}\n`);
-    expect(unpacked(script)).not.toContain("/.p2p/start");
     expect(execFileSync("sh", ["-n"], { input: unpacked(script), encoding: "utf8" })).toBe("");
   });
 
-  it.each([true, false])("fits with every option and real checksums; identities: %s", (hasPin) => {
+  it("fits with every option and real checksums", () => {
     const sum = (text: string) => createHash("sha256").update(text).digest("hex");
     const sha256 = { x86_64: sum("a"), aarch64: sum("b") };
-    const doors = { ...DOORS, ...(hasPin && { client: sum("c") }) };
+    const doors = { ...DOORS, client: sum("c") };
     const tailnet = { ...TAILNET, sha256, isMirrorPrivate: true };
     expect(renderStartScript("vast", tailnet, doors, {}, "staging").length).toBeLessThan(4048);
   });
@@ -62,9 +62,8 @@ describe("the start script of a machine that becomes a node", () => {
   });
 
   it("gives curl the login of a private mirror on its input, and still fits", () => {
-    const doors = { ...DOORS, client: SUM };
     const script = unpacked(
-      renderStartScript("vast", { ...TAILNET, isMirrorPrivate: true }, doors),
+      renderStartScript("vast", { ...TAILNET, isMirrorPrivate: true }, DOORS),
     );
     const [fetch = ""] = /^fetch\(\) \{[^]*?^\}/m.exec(script) ?? [];
     const text = `P2P_MIRROR_AUTH=YTpi; curl() { cat; echo "$@"; }\n${fetch}\nfetch URL FILE`;

@@ -182,7 +182,7 @@ describe("a pass", () => {
   });
 
   it("neither counts, extends nor repeats a pending switch", async () => {
-    Object.assign(settings, { paths: { enabled: true }, fleetSecret: "f".repeat(40) });
+    Object.assign(settings, { paths: { enabled: true }, identitySecret: "f".repeat(40) });
     settings["busyWorkers"] = "drain";
     await up();
     settings["source"] = source(2);
@@ -204,7 +204,7 @@ describe("a pass", () => {
   });
 
   it("keeps a pending switch when it brings the settings to a host that was off", async () => {
-    Object.assign(settings, { paths: { enabled: true }, fleetSecret: "f".repeat(40) });
+    Object.assign(settings, { paths: { enabled: true }, identitySecret: "f".repeat(40) });
     settings["busyWorkers"] = "drain";
     await up();
     settings["env"] = { STEP: "1" };

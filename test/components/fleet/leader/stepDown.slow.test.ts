@@ -138,7 +138,9 @@ describe("an old leader", () => {
 
   it("with a fence has a lease only while it hears that it leads", async () => {
     const { a, b, c } = await fleetOfThree(1);
-    const list = JSON.parse(readFileSync(join(a.folder, "nodes"), "utf8")) as object;
+    const list = JSON.parse(readFileSync(join(a.folder, "nodes"), "utf8")) as {
+      nodes: Record<string, object>;
+    };
     const fence = { seconds: 8, standby: "b", witnesses: ["b", "c"], quorum: 2 };
     a.configure({}, { ...list, leader: { node: "a", term: 1, fence } });
     const hasLease = (wanted: boolean) =>

@@ -2,7 +2,7 @@
 
 import { startApis } from "../../../../cli/lab/tour/apis";
 import { SETTINGS } from "../../../../components/fleet/settings/schema";
-import { SECRETS } from "../../../../components/fleet/settings/secrets";
+import { SECRET_MEANINGS } from "../../../../components/fleet/settings/secrets";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 import { effectsSince, shows, snapshot } from "./effects";
 import { recapOf, screensOf } from "./screens";
@@ -55,14 +55,8 @@ const CHANGES: Record<string, readonly [values: readonly unknown[], needs?: obje
   services: [
     [...["8G", "16G"].map((memory) => ({ sync: { command: "sync", hosts: "h*", memory } })), {}],
   ],
-  paths: [
-    [{ enabled: true }, { enabled: true, probeSeconds: 7 }, { enabled: false }],
-    { fleetSecret: TWO_SECRETS[0] },
-  ],
-  fleetSecret: [TWO_SECRETS, { paths: { enabled: true } }],
-  identity: [["off", "both", "required"], { ...PATHS, fleetSecret: TWO_SECRETS[1] }],
+  paths: [[{ enabled: true }, { enabled: true, probeSeconds: 7 }, { enabled: false }]],
   identitySecret: [TWO_SECRETS, PATHS],
-  joinAccess: [TWO_SECRETS.map((clientSecret) => ({ clientId: "id.access", clientSecret })), PATHS],
   relay: [["on", NATS, "off"], { ...PATHS, relaySecret: TWO_SECRETS[1] }],
   relaySecret: [TWO_SECRETS, { ...PATHS, relay: NATS }],
   relayUrl: [
@@ -104,10 +98,11 @@ beforeEach(async () => {
 });
 
 it("has values for every setting", () => {
-  const all = [...Object.keys(SETTINGS.shape), ...SECRETS];
+  const all = [...Object.keys(SETTINGS.shape), ...Object.keys(SECRET_MEANINGS)];
   // Pulumi's mocks keep no state, which a new `cloudflareSecret` needs. `tokenGeneration` does the same to a host.
   // A running fleet refuses another ID, as test/simulation/fleets.slow.test.ts shows.
-  const others = [...OF_THE_RUN, "cloudflareSecret", "fleetId"];
+  // `identity` has only one value that a run accepts.
+  const others = [...OF_THE_RUN, "identity", "cloudflareSecret", "fleetId"];
   expect([...Object.keys(CHANGES), ...others].sort()).toEqual(all.sort());
 });
 

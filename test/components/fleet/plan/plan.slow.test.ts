@@ -88,7 +88,7 @@ it("shows each host's own edit, but a value that only follows from a setting onc
   const stack = await installed(8);
   const names = Object.keys(stack.entries);
   for (const name of names) stack.edit(name, { p2p_env: { OWN: name } });
-  Object.assign(stack.settings, { paths: { enabled: false }, identity: "off" });
+  Object.assign(stack.settings, { paths: { enabled: false } });
   const screen = await terminal(stack);
   expect(screen.match(/OWN: .*/g)).toEqual(names.map((name) => `OWN: (not set) → ${name}`));
   expect(screen.match(/RINGRIFT_P2P_ADVERTISE_HOST: .*/g)).toEqual([

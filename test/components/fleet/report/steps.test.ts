@@ -14,7 +14,6 @@ async function running(settings: Record<string, unknown> = {}): Promise<Simulate
   stack.settings = {
     source: sourceAt(1),
     paths: { enabled: true },
-    fleetSecret: "f".repeat(40),
     ...settings,
   };
   await stack.up();

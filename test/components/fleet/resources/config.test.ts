@@ -83,9 +83,7 @@ describe("readConfig", () => {
       selfProvisioning: null,
       paths: expect.objectContaining({ inboundPort: 8779 }) as unknown,
       lacksIdentitySecret: true,
-      fleetSecret: undefined,
       identity: null,
-      joinAccess: undefined,
       slackWebhook: undefined,
       discordWebhook: undefined,
       receiverSecret: undefined,
@@ -181,8 +179,8 @@ describe("readConfig", () => {
   it("warns of a secret that is not encrypted", () => {
     const warn = jest.spyOn(pulumi.log, "warn").mockResolvedValue();
     try {
-      const secrets = { "p2p:clusterToken": "a".repeat(32), "p2p:fleetSecret": "b".repeat(32) };
-      pulumi.runtime.setAllConfig(secrets, ["p2p:fleetSecret"]);
+      const secrets = { "p2p:clusterToken": "a".repeat(32), "p2p:identitySecret": "b".repeat(32) };
+      pulumi.runtime.setAllConfig(secrets, ["p2p:identitySecret"]);
       readConfig();
       expect(warn.mock.calls).toEqual([
         [

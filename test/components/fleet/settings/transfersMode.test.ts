@@ -4,7 +4,7 @@ import {
   transfersNotice,
 } from "../../../../components/fleet/settings/transfersMode";
 
-const PATHS = { fleetSecret: "", paths: '{"enabled":true}' };
+const PATHS = { identitySecret: "", paths: '{"enabled":true}' };
 const LOST = "models will not reach the leader, nor training data the workers";
 const FORWARDERS = "turn on the path forwarders with p2p:paths.enabled";
 

@@ -20,7 +20,7 @@ const TAILNET = {
 const VOTERS = {
   shard: { stacks: { "prod-2": "" } },
   tailnet: TAILNET,
-  fleetSecret: "[secret]",
+  identitySecret: "[secret]",
   slackWebhook: "[secret]",
   maxParallel: "3",
   inventoryCopy: "whole",

@@ -317,41 +317,34 @@ describeUnless(hasRsync ? whyNoCloudflared() : "rsync is not installed")(
       await lab.close();
     });
 
-    it.each([
-      [200, "required"],
-      [6, "off"],
-    ] as const)(
-      "carries a model of %i MB, and empty requests, with identity %s",
-      async (megabytes, mode) => {
-        const paths = async (inbound: number) => {
-          await (await lab.connector((await lab.tunnel("@", inbound)).token)).ready();
-          return { cloudflare: `https://localhost:${lab.stand.ports.edge}` };
-        };
-        const {
-          nodes: { a, b },
-        } = await certified(
-          { a: { role: "voter" }, b: { paths } },
-          {
-            mode,
-            own: () => ({ caFile: certificateFiles(lab.folder).ca.cert, timeoutSeconds: 10 }),
-          },
-        );
-        const model = randomBytes(megabytes * 1e6);
-        write(join(serve(b.forwarder), "models", "candidate.pth"), model);
-        const { code, text, into } = await daemonOf(a.forwarder).fetch(b.address, MODEL_PATH);
-        expect({ code, text }).toEqual({ code: 0, text: "" });
-        expect(digest(fs.readFileSync(join(into, "candidate.pth")))).toBe(digest(model));
-        const unknown = `/.p2p/transfers/${"0".repeat(32)}`;
-        expect((await a.ask("b", { method: "POST", path: "/heartbeat" })).status).toBe(200);
-        expect((await a.ask("b", { method: "PUT", path: unknown })).status).toBe(410);
-        const chunked = {
-          method: "PUT",
-          path: unknown,
-          headers: { "transfer-encoding": "chunked" },
-          body: "x",
-        };
-        expect((await a.ask("b", chunked)).status).toBe(413);
-      },
-    );
+    it("carries a model of 200 MB, and empty requests", async () => {
+      const paths = async (inbound: number) => {
+        await (await lab.connector((await lab.tunnel("@", inbound)).token)).ready();
+        return { cloudflare: `https://localhost:${lab.stand.ports.edge}` };
+      };
+      const {
+        nodes: { a, b },
+      } = await certified(
+        { a: { role: "voter" }, b: { paths } },
+        {
+          own: () => ({ caFile: certificateFiles(lab.folder).ca.cert, timeoutSeconds: 10 }),
+        },
+      );
+      const model = randomBytes(200e6);
+      write(join(serve(b.forwarder), "models", "candidate.pth"), model);
+      const { code, text, into } = await daemonOf(a.forwarder).fetch(b.address, MODEL_PATH);
+      expect({ code, text }).toEqual({ code: 0, text: "" });
+      expect(digest(fs.readFileSync(join(into, "candidate.pth")))).toBe(digest(model));
+      const unknown = `/.p2p/transfers/${"0".repeat(32)}`;
+      expect((await a.ask("b", { method: "POST", path: "/heartbeat" })).status).toBe(200);
+      expect((await a.ask("b", { method: "PUT", path: unknown })).status).toBe(410);
+      const chunked = {
+        method: "PUT",
+        path: unknown,
+        headers: { "transfer-encoding": "chunked" },
+        body: "x",
+      };
+      expect((await a.ask("b", chunked)).status).toBe(413);
+    });
   },
 );

@@ -74,7 +74,7 @@ describe("readRelay", () => {
 describe("a broker", () => {
   const missing = (relay: unknown, ...secrets: readonly string[]) =>
     readSettings({
-      names: ["relay", "fleetSecret", ...secrets],
+      names: ["relay", "identitySecret", ...secrets],
       get: (name) => (name === "relay" ? JSON.stringify(relay) : undefined),
     }).missing;
 

@@ -15,7 +15,7 @@ const NONE = {
   joinsPerHour: 60,
   keysExpire: true,
 };
-const PATHS = { fleetSecret: "x", paths: '{"enabled": true}' };
+const PATHS = { identitySecret: "x", paths: '{"enabled": true}' };
 
 it("reads the providers whose machines may join, and their values", () => {
   expect(read({}, PATHS).settings.selfProvisioning).toBeNull();
