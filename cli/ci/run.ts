@@ -17,7 +17,7 @@ import { recapOf } from "../engine/recapLast";
 import { tellOfPreview } from "../monitors/tellPreview";
 import { ESC_OPTIONAL } from "../stack/mistakes";
 import { choosePulumi, runPulumi } from "../stack/pulumi";
-import { withCurrentUrns } from "../targets/arguments";
+import { withFleetTarget } from "../targets/arguments";
 import { baseOfRequest } from "./base";
 import { checkChange } from "./change";
 import { readSteps, recordTo } from "./events";
@@ -192,7 +192,7 @@ async function preview(args: readonly string[], stack: string): Promise<PreviewR
   const recording = recordTo(record);
   try {
     const pulumi = choosePulumi();
-    const given = await withCurrentUrns(
+    const given = await withFleetTarget(
       ["--stack", stack, ...recording.args, ...args],
       (...asked) => runPulumi(asked, undefined, "no state"),
     );

@@ -17,7 +17,7 @@ import { foreground } from "../common/foreground";
 import { tableWidth } from "../common/terminal";
 import { stackForPulumi } from "../stack/choice";
 import { choosePulumi, runPulumi } from "../stack/pulumi";
-import { withCurrentUrns } from "../targets/arguments";
+import { withFleetTarget } from "../targets/arguments";
 import { engineSettings } from "./engineSettings";
 import { clearPendingCreates } from "./pendingCreates";
 import { type ProgramRun, recapLast } from "./recapLast";
@@ -54,7 +54,7 @@ export async function launchProgram(
   const place = placeOf(args);
   const stack = valuesOf(parseArguments(args), "stack").at(-1);
   const up = commandLine({ stack }, "up");
-  const words = await withCurrentUrns([...place.added, ...args], (...asked) =>
+  const words = await withFleetTarget([...place.added, ...args], (...asked) =>
     runPulumi(asked, undefined, "no state"),
   );
   const env = {

@@ -4,7 +4,7 @@ import { run, runChecked } from "../../lab/fleet/run";
 import { foreground } from "../common/foreground";
 import { clearPendingCreates } from "../engine/pendingCreates";
 import { type ProgramRun, recapLast } from "../engine/recapLast";
-import { withCurrentUrns } from "../targets/arguments";
+import { withFleetTarget } from "../targets/arguments";
 
 /**
  * Runs the Pulumi program on a lab, on this process's terminal.
@@ -15,7 +15,7 @@ export async function converge(
   args: readonly string[],
   stdout: "inherit" | 2,
 ): Promise<ProgramRun> {
-  const given = await withCurrentUrns(args, (...words) => quietly(lab, words));
+  const given = await withFleetTarget(args, (...words) => quietly(lab, words));
   const ended = await recapLast(given, { by: "lab", id: lab.id }, (words, environment) =>
     start(lab, words, environment, stdout),
   );
