@@ -35,11 +35,11 @@ describeUnless(why)("a tailnet of 0.7.0, which has tagged one of the team's devi
     await lab.sh("npx fleet preview --expect-no-changes");
   });
 
-  it("goes on tagging the team's devices under p2p:takeover", async () => {
+  it("tags no further device of the team, also under p2p:takeover", async () => {
     await lab.joinByHand("h3");
     lab.project.edit(INVENTORY, ["hosts", "h3", "status"], "ready");
     await lab.up();
-    expect((await lab.tailnet.devices())["h3"]?.tags).toEqual(["tag:nebius-nodes"]);
+    expect((await lab.tailnet.devices())["h3"]?.tags).toEqual([]);
   });
 
   it("leaves those devices logged in when it is uninstalled", async () => {

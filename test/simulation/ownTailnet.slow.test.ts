@@ -190,13 +190,16 @@ describe("tagging", () => {
     expect(said).toContain("would cut the run's SSH from h2 to h1");
   });
 
-  it("goes on under p2p:takeover in a stack of 0.7.0, without a new rule for people", async () => {
+  it("needs tagHosts also in a stack of 0.7.0 under p2p:takeover, and adds no rule for people", async () => {
     tailnet.policy = JSON.stringify({ grants: [OWN_DEVICES] });
     await deployed({ policy: { existing: "adopt" } });
     fromEarlierVersion();
     await tailnet.up({ P2P_LIMIT: "h2" });
     await tailnet.up();
-    expect([tailnet.tagged(), tailnet.device("h3").hostname]).toEqual([["h2", "h3", "c4"], "h3"]);
+    expect(tailnet.tagged()).toEqual([]);
+    tailnet.manage({ policy: { existing: "adopt" }, tagHosts: "h2,h3,c4" });
+    await tailnet.up();
+    expect(tailnet.tagged()).toEqual(["h2", "h3", "c4"]);
     expect(tailnet.grants().filter(({ src }) => src.includes("autogroup:member"))).toEqual([
       OWN_DEVICES,
     ]);

@@ -40,7 +40,7 @@ export interface DeviceSources extends TailnetEvidence {
   /** The tags that the policy is to admit. */
   readonly fleetTags: readonly string[];
   /** This is true in a stack from before 0.8.0, where any device with one of the fleet's tags counts as the fleet's. */
-  readonly tagsOnTakeover: boolean;
+  readonly trustsFleetTags: boolean;
 }
 
 export interface HostDevice {
@@ -108,11 +108,11 @@ function deviceOf(host: HostPlan, sources: DeviceSources): HostDevice | undefine
 /** Returns whether the team has set its device up as a run would, as far as is known. Its tags then admit it. */
 function followsFleet(
   { name, tags }: Peer,
-  { plan, hostReports, fleetTags, tagsOnTakeover }: DeviceSources,
+  { plan, hostReports, fleetTags, trustsFleetTags }: DeviceSources,
 ): boolean {
   if (!sharesAny(tags, fleetTags)) return false;
   const hostname = hostReports.get(name)?.tailnet?.hostname;
-  if (tagsOnTakeover || !hostname) return true;
+  if (trustsFleetTags || !hostname) return true;
   return (
     hostname === deviceName(name, plan.fleetId) && tags.every((tag) => fleetTags.includes(tag))
   );

@@ -81,7 +81,7 @@ export const tailnetState = z.object({
   leftDevices: byName(leftDevice).optional(),
   /** The devices that the team has joined, by host. */
   teamDevices: byName(teamDevice).optional(),
-  /** True if only `tagHosts` tags the team's devices. Stacks from before 0.8.0 lack it, and also tag with `p2p:takeover`. */
+  /** True if only `tagHosts` has tagged the team's devices. Stacks from before 0.8.0 lack it: their takeovers did too. */
   tagsOnRequest: z.boolean().optional(),
   /** Hosts whose SSH goes through the tailnet; only with forwarders. */
   sshHosts: texts.optional(),

@@ -68,7 +68,7 @@ export class TeamDevices {
       hostReports: factsByHost,
       devices: evidence.devices?.filter(mayUse) ?? null,
       fleetTags: [...this.tags, ...this.tagsInUse],
-      tagsOnTakeover: this.tagsOnTakeover,
+      trustsFleetTags: this.trustsFleetTags,
     });
   }
 
@@ -116,17 +116,16 @@ export class TeamDevices {
   }
 
   /**
-   * True if a version before 0.8.0 has set up this stack's tailnet. In such a stack, `p2p:takeover` also gives the
-   * team's devices the fleet's tags, unless `tagHosts` is set.
+   * True if a version before 0.8.0 has set up this stack's tailnet. It gave the team's devices the fleet's tags in a
+   * takeover, so there a device with such a tag counts as the fleet's.
    */
-  private get tagsOnTakeover(): boolean {
+  private get trustsFleetTags(): boolean {
     const { config, previous } = this.start;
     return Boolean(config.scope.lastOutputs["tailnet"]) && !previous.tailnet.tagsOnRequest;
   }
 
   mayTag(host: string): boolean {
-    const { tagHosts } = this.settings;
-    if (tagHosts === undefined) return this.tagsOnTakeover && this.start.config.takeover;
+    const { tagHosts = [] } = this.settings;
     return tagHosts.length > 0 && matchesLimit(host, tagHosts);
   }
 
@@ -151,8 +150,7 @@ export class TeamDevices {
     const isTeamDevice = this.hosts.get(name)?.isTeamDevice ?? looksLikeTeamDevice;
     if (this.mayTag(name) && (isTeamDevice || isLoggedIn)) {
       // Without its address in the inventory, forwarders find a device by the host's name.
-      const keepsName =
-        this.settings.tagHosts !== undefined && deviceAddresses.includes(addresses.tailscale ?? "");
+      const keepsName = deviceAddresses.includes(addresses.tailscale ?? "");
       return { ownLogin: "replace", keepsName };
     }
     return isTeamDevice || backend === null ? { ownLogin: "keep", keepsName: true } : {};
@@ -233,7 +231,7 @@ export class TeamDevices {
     const devices = [...stayingDevices, ...this.leftOut()];
     return {
       ...(devices.length > 0 && { teamDevices: Object.fromEntries(devices) }),
-      ...(!this.tagsOnTakeover && { tagsOnRequest: true }),
+      ...(!this.trustsFleetTags && { tagsOnRequest: true }),
     };
   }
 }
