@@ -17,7 +17,6 @@ it("status, its page and why name a relay that does not work, as the recap does"
     hasAddress: false,
     working: {},
     problems: [],
-    isCut: false,
     relays,
   };
   hosts.change("w1", { checks: { forwarder, monitor: null } });

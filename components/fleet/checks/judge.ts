@@ -181,7 +181,7 @@ class PathReports {
  */
 function hasReached(host: string, report: ForwarderReport, one: Doubted): boolean {
   const { peer, path, attempts } = one;
-  if (host === peer || report.isCut || attempts.has(host) || !report.working[path]) return false;
+  if (host === peer || attempts.has(host) || !report.working[path]) return false;
   return report.peers === null || report.peers.includes(peer);
 }
 

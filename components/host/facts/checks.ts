@@ -18,8 +18,6 @@ const forwarder = z.object({
   /** Counts for each path the nodes that the forwarder has reached over it. */
   working: record(count),
   problems: z.array(problem.extend({ path: text(160) })),
-  /** There are more problems than listed, which happens only with a forwarder before 0.11.0. */
-  isCut: z.boolean(),
   /** Has null for each relay of the fleet that is connected, and the reason for each that is not. */
   relays: record(text(300).nullable()),
 });

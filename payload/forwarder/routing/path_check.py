@@ -10,9 +10,8 @@ from urllib.parse import parse_qs
 from forwarder.routing.ping import Prober
 
 PARALLEL_PINGS = 64
-# Agents before 0.11.0 can pass on no more than this, and so get a truncated report. For a caller
-# that asks for all, problems beyond MAX_GROUPS are listed under one reason.
-MAX_PROBLEMS, MAX_GROUPS, OTHER_REASONS = 600, 24, "various reasons"
+# Problems beyond MAX_GROUPS are listed under one reason, which keeps the report short.
+MAX_GROUPS, OTHER_REASONS = 24, "various reasons"
 # A caller names its check with a run ID. Checks may overlap, so this many IDs are remembered.
 MAX_RUNS = 8
 ALL_TIME = float("-inf")
@@ -41,7 +40,6 @@ class PathCheck:
         """
         Returns the report. With `run=ID` in the query, only traffic since that ID's first use
         counts. With `ping=1`, the paths that are not known to work are pinged in the background.
-        With `all=1`, the report is never truncated.
         """
         query = parse_qs(target.partition(b"?")[2].decode("ascii", "replace"))
         since = self._start_of(query["run"][0]) if "run" in query else ALL_TIME
@@ -53,7 +51,7 @@ class PathCheck:
                 if state_of(path, since) != "works"
             ]
             self._ping_task = self.fleet.spawn(ping_all(unproven)) if unproven else None
-        return self._report(since, "all" in query)
+        return self._report(since)
 
     def _start_of(self, run: str) -> float:
         if run not in self._runs and len(self._runs) >= MAX_RUNS:
@@ -74,11 +72,10 @@ class PathCheck:
             if not peer.is_entry and (checks_all or peer.node.watched)
         ]
 
-    def _report(self, since: float, lists_all: bool) -> dict[str, Any]:
+    def _report(self, since: float) -> dict[str, Any]:
         own, peers = self._own_node(), self._peers()
         working: dict[str, int] = {}
         groups: dict[tuple[str, str, str], list[str]] = {}
-        listed, is_truncated = 0, False
         for peer in peers:
             for path in peer.choice.paths:
                 state = state_of(path, since)
@@ -86,13 +83,9 @@ class PathCheck:
                     working[path.key] = working.get(path.key, 0) + 1
                     continue
                 key = (path.key, state, path.reason[:200] if path.misses else "")
-                has_group = key in groups or len(groups) < MAX_GROUPS
-                if lists_all or (listed < MAX_PROBLEMS and has_group):
-                    key = key if has_group else (path.key, state, OTHER_REASONS)
-                    groups.setdefault(key, []).append(peer.node.name)
-                    listed += 1
-                else:
-                    is_truncated = True
+                if key not in groups and len(groups) >= MAX_GROUPS:
+                    key = (path.key, state, OTHER_REASONS)
+                groups.setdefault(key, []).append(peer.node.name)
         return {
             "peers": None if own.watched else [peer.node.name for peer in peers],
             "hasAddress": any(way.kind == "direct" for way in own.ways),
@@ -101,7 +94,6 @@ class PathCheck:
                 {"path": path, "state": state, "reason": reason, "peers": names}
                 for (path, state, reason), names in groups.items()
             ],
-            "isCut": is_truncated,
             "relays": {name: link.problem for name, link in self.fleet.relays.links.items()},
             "isPinging": self._is_pinging(),
         }

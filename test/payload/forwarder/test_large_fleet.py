@@ -107,13 +107,10 @@ class ThePathCheck(unittest.TestCase):
             return PathCheck(fleet).answer(target)
 
         report = asyncio.run(ask())
-        return sum(len(one["peers"]) for one in report["problems"]), report["isCut"]
+        return sum(len(one["peers"]) for one in report["problems"])
 
     def test_lists_every_failing_path_whatever_the_reasons(self):
-        self.assertEqual(self.report(b"/check?all=1"), (2 * 999, False))
-
-    def test_stays_short_for_an_older_agent_and_says_so(self):
-        self.assertEqual(self.report(b"/check"), (24, True))
+        self.assertEqual(self.report(b"/check"), 2 * 999)
 
 
 class Work(unittest.TestCase):

@@ -23,9 +23,8 @@ describe("a path", () => {
     expect(said({ v1: blind, v2: blind })).toEqual([`path direct to w1: filtered (${SILENCE})`]);
   });
 
-  it("works if one host reaches the node, by a complete report of a host that has this path", () => {
+  it("works if one host reaches the node, by the report of a host that has this path", () => {
     expect(said({ v1: blind })).toEqual([]);
-    expect(said({ v1: blind, v2: voter({ isCut: true }) })).toHaveLength(1);
     expect(said({ v1: blind, v2: voter({ working: { tailscale: 3 } }) })).toHaveLength(1);
   });
 

@@ -6,7 +6,7 @@ export const SILENCE = "no connection within 3 s";
 /** A voter whose paths all work, unless the changes say otherwise. */
 export function voter(changes: Partial<ForwarderReport> = {}): CheckedFacts {
   const working = { direct: 1, tailscale: 1, "relay:v1": 1 };
-  const report = { peers: null, hasAddress: true, working, problems: [], isCut: false };
+  const report = { peers: null, hasAddress: true, working, problems: [] };
   return {
     paths: null,
     checks: { forwarder: { ...report, relays: { v1: null }, ...changes }, monitor: null },

@@ -77,7 +77,6 @@ export const OF_NETWORK: readonly SimulatedScenario[] = [
           hasAddress: true,
           working: { direct: 5 },
           problems: [],
-          isCut: false,
           relays: { h2: "port 8779: connection refused" },
         },
         monitor: null,
