@@ -78,7 +78,6 @@ export function collectVerdicts(
   const known = currentVerdicts([...last.code, ...hostReports.agreed(recordedOn)]);
   const added =
     known.length === 0 ? inferVerdicts(sources) : untriedAfterRollback(known, last, hostReports);
-  if (!stored && known.length > 0) added.push(...inferAfterDowngrade(known, sources));
   // The IDs of rollbacks are stored, or every run would make the code untried again, even after a new canary.
   const present = hostReports.agreed((facts) => rollbacksOn([facts]));
   const earlier = last.rollbacks.filter((time) => !present.includes(time)).slice(-MAX_ROLLBACKS);
@@ -179,48 +178,29 @@ function untriedAfterRollback(
   });
 }
 
-/**
- * Gives a fleet that an older version has deployed its first verdicts, from what its voters run and list as failed.
- * @param counts says whether a host's facts are used
- */
-function inferVerdicts(
-  sources: VerdictSources,
-  counts: (facts: Facts) => boolean = () => true,
-): CodeVerdict[] {
+/** Gives a fleet that an older version has deployed its first verdicts, from what its voters run and list as failed. */
+function inferVerdicts(sources: VerdictSources): CodeVerdict[] {
   const { hosts, hostReports } = sources;
-  const agreed = <Item>(read: (facts: Facts) => Item[]): Item[] =>
-    hostReports.agreed((facts) => (counts(facts) ? read(facts) : []));
   // The wanted interpreter and requirements are known to run only where the venv has them already.
   const isSettled = ({ release, jobs }: Facts) => release.good && jobs.changes.length === 0;
   const runtimes = runtimesOf(hosts.filter(({ facts }) => !facts || isSettled(facts)));
-  const running = agreed((facts) => (isSettled(facts) ? [facts.release.goodCommit ?? null] : []));
-  const failed = agreed(failedCommits);
-  const left = agreed(({ release: { rolledBackFrom, goodCommit } }) =>
+  const running = hostReports.agreed((facts) =>
+    isSettled(facts) ? [facts.release.goodCommit ?? null] : [],
+  );
+  const failed = hostReports.agreed(failedCommits);
+  const left = hostReports.agreed(({ release: { rolledBackFrom, goodCommit } }) =>
     rolledBackFrom?.commit && rolledBackFrom.commit !== goodCommit ? [rolledBackFrom.commit] : [],
   );
   return distinct([...running, ...failed]).map((commit): CodeVerdict => {
     if (commit === null || ![...failed, ...left].includes(commit))
       return { commit, runtimes, serial: 1, state: "proven" };
-    const [failure] = agreed((facts) => failureOn(facts, commit, sources));
+    const [failure] = hostReports.agreed((facts) => failureOn(facts, commit, sources));
     // Code that most voters run has passed a canary, wherever else it has failed.
     const isUsual = hostReports.onMost(({ release }) => release.goodCommit === commit || undefined);
     return failure && isUsual.length === 0
       ? failure
       : { commit, runtimes, serial: 1, state: "untried" };
   });
-}
-
-/** Adds what an older version has done after a downgrade, which drops the stack's verdicts but not the hosts'. */
-function inferAfterDowngrade(
-  known: readonly CodeVerdict[],
-  sources: VerdictSources,
-): CodeVerdict[] {
-  // The stack also lacks verdicts if its first run was killed, and a host which that has installed proves nothing.
-  const hasSwitched = ({ release: { previous, rolledBackFrom, failed = [] } }: Facts): boolean =>
-    Boolean(previous ?? rolledBackFrom) || failed.length > 0;
-  return inferVerdicts(sources, hasSwitched)
-    .filter(({ commit, state }) => state === "proven" || !verdictOn({ commit }, known))
-    .map((one) => ({ ...one, serial: nextSerial(known) }));
 }
 
 const failedCommits = ({ release: { failed = [] } }: Facts): string[] =>

@@ -124,35 +124,6 @@ describe("a fleet", () => {
     expect([await canaries(), lacking()]).toEqual([[], []]);
   });
 
-  describe("that went back to 0.9.0 and forward again", () => {
-    /** That version drops the stack's verdicts, and neither reads nor changes those of the hosts. */
-    async function deployWithOldVersion(up?: Up): Promise<void> {
-      const kept = fleet.hosts.all().map(({ releases }) => [releases, releases.verdicts] as const);
-      await fleet.deploy(up);
-      forgetVerdicts();
-      for (const [releases, verdicts] of kept) releases.verdicts = verdicts;
-    }
-
-    it("ships no code that has failed meanwhile", async () => {
-      fleet.commit("good");
-      await fleet.deploy();
-      const idle = fleet.commit("idle");
-      await deployWithOldVersion();
-      for (const name of fleet.workers) fleet.hosts.faults.set(name, "busy");
-      await fleet.deploy();
-      expect(fleet.hostsOn(idle)).toEqual([]);
-    });
-
-    it("gives a new host the once rejected code that all others have got meanwhile", async () => {
-      fleet.commit("idle");
-      await fleet.deploy();
-      await deployWithOldVersion({ skipsChecks: true });
-      fleet.edit("w6", {});
-      await fleet.deploy();
-      expect(lacking()).toEqual([]);
-    });
-  });
-
   it("lets no broken worker reject what the others ran at the upgrade", async () => {
     fleet.hosts.faults.set("w5", "bad release");
     fleet.commit("good");
