@@ -32,9 +32,6 @@ const pages = [
   ),
 ];
 
-/** Named by workflows and messages of earlier versions; they only point to their successors. */
-const FORMER_PAGES = ["docs/install.md", "docs/pull-requests.md"];
-
 /** Comments name these files of Pulumi's repository, and this placeholder. */
 const NOT_OURS = ["pulumi/resource.ts", "sdk/nodejs/runtime/rpc.ts", "NAME.soak.test.ts"];
 
@@ -42,11 +39,6 @@ const NOT_OURS = ["pulumi/resource.ts", "sdk/nodejs/runtime/rpc.ts", "NAME.soak.
 const mistakesIn = (files: readonly string[], find: (file: string) => readonly string[]) =>
   files.flatMap((file) => find(file).map((mistake) => `${file}: ${mistake}`));
 const broken = (targets: readonly string[]) => targets.filter((one) => !leadsSomewhere(one));
-
-/** This page links each former name to today's page. */
-const moved = read("docs/reference/moved.md");
-const lost = (targets: readonly string[]) =>
-  broken(targets).filter((target) => !moved.includes(`[${target.replace("docs/", "")}](`));
 
 describe("the checks", () => {
   it("find a fence that is too long, or not closed", () => {
@@ -115,7 +107,7 @@ describe("messages, comments and templates", () => {
       .trimEnd()
       .split("\n");
     expect(files.length).toBeGreaterThan(50);
-    expect(mistakesIn(files, (file) => lost(pagesNamedIn(read(file))))).toEqual([]);
+    expect(mistakesIn(files, (file) => broken(pagesNamedIn(read(file))))).toEqual([]);
   });
 
   inCheckout("name existing files and folders", () => {
@@ -144,21 +136,17 @@ describe("messages, comments and templates", () => {
     expect(sources.length).toBeGreaterThan(1000);
     expect(mistakesIn(sources, missing)).toEqual([]);
   });
-
-  it("of released versions still lead to a page and its heading", () => {
-    expect(lost(read("test/docs/releasedLinks.txt").trimEnd().split("\n"))).toEqual([]);
-  });
 });
 
 describe("the manual", () => {
   it("has every page in its index", () => {
     const listed = linksOf("docs/README.md");
     const unlisted = manual.filter((page) => !listed.includes(page) && page !== "docs/README.md");
-    expect(unlisted).toEqual(FORMER_PAGES);
+    expect(unlisted).toEqual([]);
   });
 
   it("has every page in one of its parts, except the runbook, which alerts link to", () => {
     const outside = manual.filter((page) => !PARTS.includes(page.split("/")[1] ?? ""));
-    expect(outside).toEqual(["docs/README.md", ...FORMER_PAGES, "docs/runbook.md"]);
+    expect(outside).toEqual(["docs/README.md", "docs/runbook.md"]);
   });
 });
