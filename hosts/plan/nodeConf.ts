@@ -19,18 +19,3 @@ export function renderNodeConf(values: Readonly<Record<string, string>>): string
     })
     .join("");
 }
-
-/**
- * Parses the output of renderNodeConf; comments and blank lines are skipped.
- * @throws RangeError
- */
-export function parseNodeConf(text: string): Record<string, string> {
-  const values: [string, string][] = [];
-  for (const [index, line] of text.split("\n").entries()) {
-    if (line.trim() === "" || line.startsWith("#")) continue;
-    const match = /^([A-Za-z_][A-Za-z0-9_]*)="((?:[^"\\$`]|\\["\\$`])*)"$/.exec(line);
-    if (!match) throw new RangeError(`line ${index + 1} is not KEY="value"`);
-    values.push([match[1] ?? "", (match[2] ?? "").replace(/\\(["\\$`])/g, "$1")]);
-  }
-  return Object.fromEntries(values);
-}

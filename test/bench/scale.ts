@@ -8,7 +8,7 @@
 import { gzipSync } from "node:zlib";
 import { planOutputs } from "../../components/fleet/run/outputs";
 import { divisionOf } from "../../components/fleet/run/shard/parts";
-import { renderNodes } from "../../components/fleet/state/nodes/list";
+import { renderNodes } from "../components/fleet/nodes/renderNodes";
 import { loadInventory } from "../../hosts/inventory";
 import { inventoryOf } from "./syntheticInventory";
 

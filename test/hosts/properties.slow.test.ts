@@ -5,7 +5,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { parse } from "yaml";
 import { loadInventory } from "../../hosts/inventory";
-import { parseNodeConf, renderNodeConf } from "../../hosts/plan/nodeConf";
+import { renderNodeConf } from "../../hosts/plan/nodeConf";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import {
   edit,
@@ -256,3 +256,18 @@ describe("loading", () => {
     );
   });
 });
+
+/**
+ * Parses the output of renderNodeConf; comments and blank lines are skipped.
+ * @throws RangeError
+ */
+function parseNodeConf(text: string): Record<string, string> {
+  const values: [string, string][] = [];
+  for (const [index, line] of text.split("\n").entries()) {
+    if (line.trim() === "" || line.startsWith("#")) continue;
+    const match = /^([A-Za-z_][A-Za-z0-9_]*)="((?:[^"\\$`]|\\["\\$`])*)"$/.exec(line);
+    if (!match) throw new RangeError(`line ${index + 1} is not KEY="value"`);
+    values.push([match[1] ?? "", (match[2] ?? "").replace(/\\(["\\$`])/g, "$1")]);
+  }
+  return Object.fromEntries(values);
+}

@@ -1,4 +1,4 @@
-import { renderNodes } from "../../../components/fleet/state/nodes/list";
+import { renderNodes } from "../../components/fleet/nodes/renderNodes";
 import { loadInventory } from "../../../hosts/inventory";
 import { chooseMailboxes } from "../../../hosts/plan/mailboxes";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";

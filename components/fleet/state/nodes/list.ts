@@ -40,20 +40,7 @@ export interface NodeList {
   readonly nodes: Readonly<Record<string, NodeEntry>>;
 }
 
-/**
- * Renders the list as JSON with sorted names, so that the same plan gives the same bytes.
- * @param learn for hosts that only know the shared entry: they get the list of nodes from there
- * @param term of the plan's leader; without it the list names no leader
- */
-export function renderNodes(
-  plan: FleetPlan,
-  known: KnownAddresses,
-  learn = false,
-  term?: number,
-): string {
-  return formatNodes(listNodes(plan, known, term), learn);
-}
-
+/** @param term of the plan's leader; without it the list names no leader */
 export function listNodes(
   plan: FleetPlan,
   known: KnownAddresses,

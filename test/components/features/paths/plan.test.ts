@@ -6,7 +6,7 @@ import {
 } from "../../../../components/features/paths/part";
 import { policyPart } from "../../../../components/features/tailnet/policy";
 import { planTunnels } from "../../../../components/features/tunnels/plan";
-import { renderNodes } from "../../../../components/fleet/state/nodes/list";
+import { renderNodes } from "../../fleet/nodes/renderNodes";
 import { sha256 } from "../../../../components/host/digest";
 import { NODES } from "../../../../components/host/forwarderNames";
 import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../../components/host/names";
@@ -215,6 +215,7 @@ describe("the files of a host", () => {
     const part = forwarderPart(host, options);
     expect(part.files.map(({ path, owner }) => [path, owner])).toEqual([
       ["/opt/ringrift-p2p/paths/forwarder.py", "root"],
+      ["/opt/ringrift-p2p/paths/roots.pem", "root"],
       ["/opt/ringrift-p2p/paths/settings.json", "root"],
       ["/opt/ringrift-p2p/paths/nodes.json", "root"],
       ["/opt/ringrift-p2p/paths/state/README", "root"],

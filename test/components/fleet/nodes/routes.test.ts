@@ -1,5 +1,5 @@
 import { planOutputs } from "../../../../components/fleet/run/outputs";
-import { renderNodes } from "../../../../components/fleet/state/nodes/list";
+import { renderNodes } from "./renderNodes";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type PlanOptions } from "../../../../hosts/plan/planFleet";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
