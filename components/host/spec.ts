@@ -354,6 +354,8 @@ export interface ActivatePresent {
   readonly trial?: Omit<CodeVerdict, "state">;
   /** Most hosts are healthy on this code, so the canary does not reject it for its own health. @default false */
   readonly isLatecomer?: boolean;
+  /** The canary was down, so it proves the code only by following the leader and asking for work. @default false */
+  readonly mustShowWork?: boolean;
   /** The stack has not saved these verdicts yet, so the host keeps them in case the run is killed. @default none */
   readonly verdicts?: readonly CodeVerdict[];
   /** Seconds for which a restart waits for training, before the host is deferred. @default 0 */

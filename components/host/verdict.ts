@@ -73,6 +73,8 @@ export const verdictSchema = z
     daemonCode: text(16).nullish(),
     /** Seconds for which new code was watched and stayed healthy; absent where it was not watched. */
     soaked: z.number().optional(),
+    /** The canary was down, and has not shown that it works. It keeps the code, which another host still has to try. */
+    staysUntried: z.boolean().optional(),
     /** Maps `claims`, `heartbeats` and `following` to the reason for which the soak has not shown that they go on. */
     notShown: record(text(120), 3).optional(),
     /** Names the training that the new daemon had begun, and that going back has ended. */

@@ -24,7 +24,7 @@ import {
 } from "../../components/host/spec";
 import { PendingSwitch, type View } from "./pendingSwitch";
 import { Releases, withLeadership } from "./releases";
-import { compare, type Failure } from "./soak";
+import { type Canary, compare, type Failure, staysUntried } from "./soak";
 import { SOUND_HOST } from "./soundHost";
 
 /** What a seeded test picks from. The last five are faults of the daemon or its checkout. */
@@ -403,14 +403,21 @@ export class SimulatedHost {
     if (obstacle !== undefined) return heldBySource(obstacle);
     this.releases.keep(spec.verdicts ?? []);
     const isCodeNew = restarts && active !== undefined && commit !== null && commit !== this.commit;
-    const failure = restarts ? (this.start(spec) ?? this.soak(spec, isCodeNew)) : undefined;
-    const judged = isCodeNew && this.judge(spec, failure);
+    const canary = isCodeNew ? this.asCanary(spec, active) : undefined;
+    const failure = restarts ? (this.start(spec) ?? (canary && compare(spec, canary))) : undefined;
+    const isUntried = canary && !failure && staysUntried(spec, canary);
+    const judged = isCodeNew && !isUntried && this.judge(spec, failure);
     if (failure) return { ...this.undo(spec, failure, "up"), ...judged };
     this.releases.confirm(spec, active, sameAs);
     this.use(spec, restarts);
     if (!restarts) return { ok: true, steps: ["release"] };
     const soaks = isCodeNew && (spec.soakSeconds ?? 0) > 0;
-    return { ok: true, steps: [SERVICE_RESTART], ...(soaks && { soaked: spec.soakSeconds }) };
+    return {
+      ok: true,
+      steps: [SERVICE_RESTART],
+      ...(soaks && { soaked: spec.soakSeconds }),
+      ...(isUntried && { staysUntried: true }),
+    };
   }
 
   private rollBack({ endJobs, ofFleet, deploy, leaves }: Partial<RestartRequest>): Answer {
@@ -448,17 +455,20 @@ export class SimulatedHost {
     return isRefused || this.world.crashes?.(release) ? EXITED : undefined;
   }
 
-  private soak(spec: ActivatePresent, isCodeNew: boolean): Failure | undefined {
-    const { active, prepared, world } = this;
-    if (!active || !isCodeNew) return undefined;
+  private asCanary(spec: ActivatePresent, active: ActivatePresent): Canary {
+    const { prepared, world } = this;
     const hasLeader = world.all?.().some((one) => one !== this && one.answers && leads(one));
     const hasForwarder = prepared?.services.some(({ name }) => name === FORWARDER_SERVICE);
-    return compare(spec, {
+    return {
+      hasForwarder: Boolean(hasForwarder),
       before: active.release,
-      askedBefore: this.wantsWork,
+      // A restart ends an evaluation, which has followed a claim.
+      askedBefore:
+        this.wantsWork ||
+        (this.fault === "evaluation" && !leads(this) && !world.idleCommits?.has(this.commit)),
       couldAsk: Boolean(hasLeader && hasForwarder) && this.fault !== "busy",
       isCodeIdle: world.idleCommits?.has(commitOf(spec.release)) ?? false,
-    });
+    };
   }
 
   /** Records a canary's verdict on the code, and returns what its answer says of that. */

@@ -17,6 +17,7 @@ export interface Failure {
 export interface Canary {
   readonly before: Release;
   readonly askedBefore: boolean;
+  readonly hasForwarder: boolean;
   /** True if it has a forwarder, a leader and no job, so that a good daemon's claims would be seen. */
   readonly couldAsk: boolean;
   readonly isCodeIdle: boolean;
@@ -42,4 +43,15 @@ export function compare(spec: ActivatePresent, canary: Canary): Failure | undefi
     step,
     error: "inconclusive: this code was rejected, and has not shown that its claims go on",
   };
+}
+
+/** Returns whether a canary that was down passes without proving its code, because no claim of it was seen. */
+export function staysUntried(
+  { mustShowWork, checks, soakSeconds }: ActivatePresent,
+  canary: Canary,
+): boolean {
+  if (!mustShowWork || !checks || !soakSeconds || !canary.hasForwarder) return false;
+  return (
+    canary.isCodeIdle || !canary.couldAsk || soakSeconds + checks.extraSeconds <= WARM_UP_SECONDS
+  );
 }

@@ -17,11 +17,12 @@ interface Turn {
   readonly drainSeconds: number;
   /** True if the host restarts despite an evaluation, because no other canary is left. */
   readonly isLastCanary: boolean;
+  readonly mustShowWork?: boolean;
 }
 
 export function activateOptions(
   { name, facts, activate, keepsRunning, finishesJobs }: Task,
-  { trial, drainSeconds, isLastCanary }: Turn,
+  { trial, drainSeconds, isLastCanary, mustShowWork }: Turn,
   rollout: RolloutOptions,
   codeVerdicts: VerdictTracker,
 ): ActivateOptions {
@@ -37,6 +38,7 @@ export function activateOptions(
     runStart,
     ...(deploy && isStaying && { deploy }),
     ...(trial && codeVerdicts.isLatecomer(name) && { isLatecomer: true }),
+    ...(mustShowWork && { mustShowWork }),
     ...(finishesJobs && { keepsClaims: !isLastCanary }),
     ...(trial && { trial, checks: checksOf(rollout) }),
     ...(keepsRunning && facts && hasSameCode(facts) && { expectsSameCode: true }),

@@ -21,7 +21,7 @@ import { isDeferredAtOnce } from "../run/runningWork";
 import { type Task } from "../run/task";
 import { type VerdictTracker } from "../run/verdictTracker";
 import { follows, leads } from "../voters/leadership";
-import { listens, mayBeWorking } from "../voters/quorum";
+import { isAlive, isSeenAlive, listens, mayBeWorking } from "../voters/quorum";
 import { asksForWork, hasIdleRhythm } from "../work/activity";
 import { type CanaryHost } from "./canary";
 import { type RolloutOptions } from "./rolloutOptions";
@@ -132,4 +132,34 @@ export function canTry(task: Task, options: RolloutOptions, codeVerdicts: Verdic
     command: Boolean(settings.canaryCommand),
   };
   return codeVerdicts.checksToPass(name).every((check) => canRepeat[check]);
+}
+
+/**
+ * Returns whether health is not enough for this canary. One that is down has no requests to compare with, so it has to
+ * show that it works, as long as the leader is up and a working host can still try the code, now or after its job.
+ */
+export function hasToShowWork(
+  canary: Task,
+  tasks: readonly Task[],
+  options: RolloutOptions,
+  codeVerdicts: VerdictTracker,
+): boolean {
+  if (isAlive(canary.name, canary.facts)) return false;
+  const [leader, facts] = [
+    options.leader ?? "",
+    new Map(tasks.map((one) => [one.name, one.facts])),
+  ];
+  const hasLeader = facts.get(leader)
+    ? isAlive(leader, facts.get(leader))
+    : isSeenAlive(leader, facts);
+  return (
+    hasLeader &&
+    canaryHosts(tasks, options, codeVerdicts).some(
+      ({ name, role, isUnproven, obstacle }) =>
+        isUnproven &&
+        role !== "leader" &&
+        isAlive(name, facts.get(name)) &&
+        ["deferred", "limited"].includes(obstacle?.cause ?? "deferred"),
+    )
+  );
 }

@@ -160,6 +160,7 @@ export type ActivateOptions = Pick<
   | "checks"
   | "trial"
   | "isLatecomer"
+  | "mustShowWork"
   | "verdicts"
   | "expectsSameCode"
   | "drainSeconds"

@@ -74,7 +74,7 @@ export class VerdictTracker {
   private readonly saved: ReadonlySet<string>;
   /** Has the names of the team's services that each host is to run. */
   private readonly services: ReadonlyMap<string, readonly string[]>;
-  /** These hosts were expected to get new code, and have found none. */
+  /** These hosts have the run's code, although their turns have proven nothing. */
   private readonly unchanged = new Set<string>();
 
   constructor(
@@ -201,12 +201,13 @@ export class VerdictTracker {
   }
 
   /** Records a canary's result. No verdict changes if the host itself was at fault, or a second trial was inconclusive. */
-  conclude(name: string, trial: Trial, { outcome, switched, soaked, failedChecks }: Verdict): void {
+  conclude(name: string, trial: Trial, verdict: Verdict): void {
+    const { outcome, switched, soaked, failedChecks, staysUntried } = verdict;
     const { commit, content, runtimes, serial, soakSeconds } = trial;
     if (failedChecks) return this.add({ ...trial, state: "rejected", checks: failedChecks });
     if (outcome !== "ok" && !switched) return;
-    // The host has skipped the soak because its code turned out to be the same, so it has proven nothing.
-    if (soaked === undefined && soakSeconds !== 0) this.unchanged.add(name);
+    // A host skips the soak if its code turns out to be the same, and has then proven nothing either.
+    if (staysUntried || (soaked === undefined && soakSeconds !== 0)) this.unchanged.add(name);
     else this.add({ commit, ...(content && { content }), runtimes, serial, state: "proven" });
   }
 

@@ -35,3 +35,4 @@ class Request(TypedDict, total=False):
     soakSeconds: int
     checks: Checks
     trial: Earlier
+    mustShowWork: bool

@@ -39,6 +39,7 @@ BASELINE_TTL_SECONDS = 1200
 # Reasons why claims and heartbeats could not be verified, which the result lists under `notShown`.
 # The forwarder is our proxy in front of the daemon, which the setting p2p:paths turns on.
 OTHER_SETTINGS = "its settings changed too"
+NO_CLAIM_AFTER_START = "it asked for no work"
 NO_FORWARDER = "only a forwarder counts them (p2p:paths)"
 
 
@@ -83,8 +84,8 @@ def other_changes(before: Release, after: Release, started: float) -> Excuses:
 
 def insist_on(kinds: list[str], baseline: Baseline, excuses: Excuses) -> tuple[Baseline, Excuses]:
     """
-    Requires the kinds of request for which this code was rejected before. Otherwise it could pass
-    a second test merely because a setting has changed too, or the old daemon sent none.
+    Requires these kinds of request, of code that was rejected or of a host that was down. Otherwise
+    the code could pass merely because a setting has changed too, or the old daemon sent none.
     """
     if "claims" in kinds:
         baseline = baseline._replace(claims=baseline.claims or CLAIM_SECONDS)
@@ -146,7 +147,9 @@ class Trial:
             run.more["notShown"] = {"claims": NO_FORWARDER, "heartbeats": NO_FORWARDER}
             return bool(run.step("soak", *soak_call))
         observer = self._observer()
-        baseline, excuses = insist_on(self._failed_before, self._baseline, self._excuses)
+        was_down = self._spec.get("mustShowWork", False) and CLAIMS not in self._failed_before
+        kinds = [*self._failed_before, *([CLAIMS] if was_down else [])]
+        baseline, excuses = insist_on(kinds, self._baseline, self._excuses)
         comparison = Comparison(baseline, time.monotonic(), excuses)
         following = self._following(baseline)
 
@@ -162,10 +165,14 @@ class Trial:
             return extra_seconds if is_due else 0
 
         def judge() -> None:
-            if failure := comparison.failure():
+            not_shown = comparison.not_shown()
+            has_led = following is not None and following.has_led
+            if was_down and comparison.stopped() == [CLAIMS] and not has_led:
+                # This host may never have asked for work, so its silence rejects no code.
+                not_shown[CLAIMS] = comparison.astray or NO_CLAIM_AFTER_START
+            elif failure := comparison.failure():
                 run.more["failedChecks"] = comparison.stopped()
                 raise Failed(failure)
-            not_shown = comparison.not_shown()
             due = {*self._failed_before, *([FOLLOWING] if CLAIMS in self._failed_before else [])}
             for kind in sorted(not_shown.keys() & due):
                 what = "it follows the leader" if kind == FOLLOWING else f"its {kind} go on"
@@ -175,5 +182,7 @@ class Trial:
                 )
             if not_shown:
                 run.more["notShown"] = not_shown
+            if was_down and not_shown.keys() & {CLAIMS, FOLLOWING}:
+                run.more["staysUntried"] = True
 
         return bool(run.step("soak", *soak_call, sample) and run.step("comparison", judge))

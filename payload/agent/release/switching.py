@@ -203,7 +203,7 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
         if is_new:
             record.announce("switch", versions.deploy_in_use() or "")
         switch_journal.close()
-        if verdict:
+        if verdict and not run.more.get("staysUntried"):
             verdicts.prove(verdict)
         if run.error is not None:
             run.more["switched"] = True

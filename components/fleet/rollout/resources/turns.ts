@@ -25,7 +25,7 @@ import { activateOptions } from "../activateOptions";
 import { type Blame, blameForCanary, blameForTurn, Failures } from "../failures";
 import { QuorumGuard } from "../quorumGuard";
 import { type RolloutOptions } from "../rolloutOptions";
-import { canTry, restartOf } from "../soak";
+import { canTry, hasToShowWork, restartOf } from "../soak";
 import { type Wave } from "../waves";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { withSoakClock } from "./soakClock";
@@ -122,7 +122,8 @@ export class Turns {
     if (soakSeconds > 0 && !host.result)
       host.log("info", `canary: the new release has to stay healthy here for ${soakSeconds} s`);
     const drainSeconds = Math.min(SLICE_SECONDS, this.drainLeft(host));
-    const turn = { trial, drainSeconds, isLastCanary: this.lastCanaries.has(name) };
+    const mustShowWork = trial && hasToShowWork(task, this.tasks, this.options, this.codeVerdicts);
+    const turn = { trial, drainSeconds, mustShowWork, isLastCanary: this.lastCanaries.has(name) };
     const options = activateOptions(task, turn, this.options, this.codeVerdicts);
     const soak = soakSeconds > 0 ? `${soakSeconds} s of health` : "a healthy daemon";
     const [step, awaited] =
