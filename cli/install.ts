@@ -24,6 +24,15 @@ export function installCommand(): Command {
         "force",
       ]),
     )
+    .addOption(
+      new Option("--restart", "restart or start its daemon, with the code that it has").conflicts([
+        "check",
+        "uninstall",
+        "rollback",
+        "force",
+        "folder",
+      ]),
+    )
     .addOption(forOption())
     .option("--force", "go ahead even if the folder's code was rejected or rolled back")
     .addOption(

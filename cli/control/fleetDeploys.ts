@@ -7,6 +7,7 @@
 import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { Deploys } from "../../components/fleet/deploys/deploys";
 import { overtakenBy } from "../../components/fleet/deploys/wayBack";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { minute } from "../../components/fleet/report/text";
 import { HostReports } from "../../components/fleet/voters/hostReports";
 import { type StackPlan } from "../../components/fleet/voters/voterFacts";
@@ -14,7 +15,6 @@ import { askedAt } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { singleLine } from "../../components/shared/untrusted";
 import { UsageError } from "../common/usageError";
-import { stackFlagOf } from "../stack/flag";
 import { type Probes } from "./hostSelection";
 
 /** Each stack has deploys of its own. A Mac shows its record without the password. */
@@ -46,6 +46,6 @@ export function refuseIfOvertaken(
   const who = later.operator ? ` by ${singleLine(later.operator)}` : "";
   throw new UsageError(
     `this command is out of date, because there has been a ${what}${who} at ${minute(askedAt(later))}; nothing was changed`,
-    `to see what has happened: npx fleet status --history${stackFlagOf(options)}`,
+    `to see what has happened: ${commandLine({ stack: options.stack }, "status", "--history")}`,
   );
 }

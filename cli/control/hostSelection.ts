@@ -3,7 +3,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, uselessPatterns } from "../../components/fleet/common/limit";
 import { factsOf } from "../../components/fleet/conditions/commandDecision";
+import { faultOf } from "../../components/fleet/conditions/hostStep";
 import { ownProbes } from "../../components/fleet/membership/owner";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { packAgent } from "../../components/host/agent";
 import { type Connector, type PhaseResult } from "../../components/host/connector";
@@ -95,7 +97,7 @@ export class HostSelection {
       );
     for (const { name, action } of shardPlan.hosts.values())
       if (action === "refused" && matchesLimit(name, wanted))
-        tell(name, `left out, because its entry has errors: npx fleet check ${file}`);
+        tell(name, `left out, because its entry has errors: ${commandLine({ file }, "check")}`);
     const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
     return new HostSelection(plan, settings, chosen, shardPlan, stack);
   }
@@ -188,6 +190,7 @@ export function partition(
         host: host.name,
         outcome: probe?.class === "untrusted" ? "untrusted" : "unreachable",
         detail: probe && "reason" in probe ? probe.reason : "not probed",
+        cause: faultOf(probe),
       });
   }
   return { reached, unusable };

@@ -1,10 +1,22 @@
 /** Gives the verdict of `fleet restart` and `fleet rollback`, and the steps for the hosts on which they are not done. Pure. */
 
 import { counted } from "../../components/fleet/common/amounts";
+import { hostStep, successorOf } from "../../components/fleet/conditions/hostStep";
+import {
+  look,
+  change,
+  byHand,
+  type StepSubject,
+  type Successor,
+} from "../../components/fleet/conditions/step";
 import { commandLine, type CommandScope } from "../../components/fleet/next/commandLine";
-import { type NextStep, type Urgency } from "../../components/fleet/next/nextStep";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";
+import { factsIn } from "../../components/fleet/conditions/commandDecision";
+import { leads } from "../../components/fleet/voters/leadership";
+import { type HostSelection, type Probes } from "./hostSelection";
+import { type RestartOptions } from "./options";
 import { type HostResult } from "./results";
 
 const SHOWN_HOSTS = 6;
@@ -12,8 +24,8 @@ const SHOWN_HOSTS = 6;
 export interface Operation {
   readonly scope: Pick<CommandScope, "stack" | "file">;
   readonly leader: string | null;
-  /** The hosts that an operator has drained. No step ends their drain. */
-  readonly drained: readonly string[];
+  readonly successor: Successor | undefined;
+  readonly providerOf: (host: string) => string;
   /** Says what is left to do on a host, such as `restart`. */
   readonly verb: string;
   /** Returns the command that does it, with these flags. */
@@ -48,7 +60,10 @@ export function hostSteps(results: readonly HostResult[], operation: Operation):
   const isHeld = ({ outcome }: HostResult): number => Number(outcome === "held");
   return groupBy(
     [...results].sort((a, b) => isHeld(a) - isHeld(b) || (a.host < b.host ? -1 : 1)),
-    ({ outcome, cause }) => cause ?? outcome,
+    ({ host, outcome, cause }) =>
+      cause === "unreachable"
+        ? `${operation.providerOf(host)} ${host === operation.leader}`
+        : (cause ?? outcome),
     ([first], alike) => {
       const names = alike.map(({ host }) => host);
       return stepsFor(first, names, operation);
@@ -64,77 +79,74 @@ function stepsFor(
   const { scope, leader, verb } = operation;
   const [hosts, again] = [nameHosts(names, leader), operation.again(names)];
   const first = names.find((name) => name === leader) ?? names[0] ?? "";
-  const rank = (urgency: Urgency): Urgency => (first === leader ? "leader" : urgency);
-  const step = (effect: NextStep["effect"], advice: string, command?: string): NextStep => ({
-    advice,
-    command,
-    effect,
-    urgency: rank("host"),
-  });
-  const why = commandLine(scope, "why", first);
+  const urgency = first === leader ? "leader" : cause === "unreachable" ? "absent" : "host";
+  const command: StepSubject["command"] = (...words) => commandLine(scope, ...words);
   const up = commandLine({ ...scope, limit: names }, "up");
   switch (cause) {
     case "not-installed":
-      return [step("changes", `To install ${hosts}`, up)];
+      return [change(`To install ${hosts}, with the pinned commit`, up, urgency)];
     case "old-daemon":
       return [
-        step("manual", `To replace the old daemon on ${hosts}, set p2p:takeover, and run`, up),
+        byHand(`To replace the old daemon on ${hosts}, set p2p:takeover, and run`, up, urgency),
       ];
     case "too-new":
-      return [step("manual", `Install the newer p2p-fleet, and then ${verb} ${hosts}`, again)];
+      return [byHand(`Install the newer p2p-fleet, and then ${verb} ${hosts}`, again, urgency)];
     case "no-way-back": {
       const deploy = commandLine({ ...scope, limit: names }, "deploy", "COMMIT");
-      return [step("manual", `Choose the commit that ${hosts} should run, and ship it`, deploy)];
+      return [byHand(`Choose the commit that ${hosts} should run, and ship it`, deploy, urgency)];
     }
     case "switched":
-      return [step("changes", `To ${verb} ${hosts}, which has switched meanwhile`, again)];
-    case "stopped":
+      return [change(`To ${verb} ${hosts}, which has switched meanwhile`, again, urgency)];
+    case "after-failure":
       // Even for the leader, this has to follow the step about the failure.
-      return [
-        {
-          ...step("manual", `Once that failure is mended, ${verb} ${hosts}`, again),
-          urgency: "host",
-        },
-      ];
+      return [byHand(`Once that failure is mended, ${verb} ${hosts}`, again, "host")];
     case "vote-needed": {
       const advice = `The quorum cannot spare ${hosts}. To see whether another voter is down`;
-      const anyway = {
-        advice: `to ${verb} anyway, with no quorum meanwhile`,
-        command: `P2P_ALLOW_QUORUM_LOSS=true ${again}`,
-      };
-      return [{ ...step("looks", advice, commandLine(scope, "status")), or: [anyway] }];
+      const anyway = change(
+        `to ${verb} anyway, with no quorum meanwhile`,
+        `P2P_ALLOW_QUORUM_LOSS=true ${again}`,
+      );
+      return [{ ...look(advice, command("status"), urgency), or: [anyway] }];
     }
     case undefined:
+      break;
+    default: {
+      const subject = {
+        ...operation,
+        hosts: names,
+        names: hosts,
+        provider: operation.providerOf(first),
+        command,
+      };
+      // No other screen knows that the command is unfinished there.
+      const later: NextStep = {
+        ...byHand(`Afterwards, ${verb} ${hosts}`, again, "absent"),
+        isAlwaysShown: true,
+      };
+      return [{ ...hostStep(cause, subject), urgency }, ...(cause === "crashed" ? [] : [later])];
+    }
   }
-  if (outcome === "deferred") return [{ ...afterJobs(names, operation), urgency: rank("host") }];
-  if (outcome === "failed") return [step("looks", `To see why ${first} has failed`, why)];
-  if (outcome === "untrusted") {
-    const advice = `Compare the SSH fingerprint of ${hosts}, and record the key`;
-    return [step("manual", advice, commandLine(scope, "trust", ...names))];
-  }
-  if (outcome !== "unreachable") return [step("changes", `To try again on ${hosts}`, again)];
-  const later = step(
-    "manual",
-    `No answer comes from ${hosts}. Check or reboot the machine, and then try again`,
-    again,
-  );
-  const look = { advice: "to see what the other hosts know of it", command: why };
-  return [{ ...later, urgency: rank("absent"), or: [look] }];
+  if (outcome === "failed")
+    return [look(`To see why ${first} has failed`, command("why", first), urgency)];
+  if (outcome !== "deferred") return [change(`To try again on ${hosts}`, again, urgency)];
+  const advice = `To ${verb} ${hosts} once the running jobs have ended`;
+  const or = [
+    change("to end those jobs, which are then lost", operation.again(names, "--end-jobs")),
+  ];
+  return [{ ...change(advice, operation.again(names, "--wait-for-jobs"), urgency), or }];
 }
 
-/** With a full queue, a host that is not drained begins its next job at once. */
-function afterJobs(names: readonly string[], operation: Operation): Omit<NextStep, "urgency"> {
-  const { scope, leader, drained, verb, again } = operation;
-  const working = names.filter((name) => !drained.includes(name));
-  const commands = [
-    commandLine(scope, "drain", ...names),
-    again(names),
-    ...(working.length > 0 ? [commandLine(scope, "drain", ...working, "--end")] : []),
-  ];
+/** Returns what the steps after a command have to know of the fleet. Only a voter's word counts for who leads. */
+export function operationOn(
+  { plan }: HostSelection,
+  probes: Probes,
+  { stack, file }: RestartOptions,
+): Omit<Operation, "verb" | "again"> {
+  const facts = factsIn(probes);
   return {
-    advice: `To ${verb} ${nameHosts(names, leader)} once the running jobs have ended`,
-    command: commands.join(" && "),
-    effect: "changes",
-    or: [{ advice: "to end those jobs, which are then lost", command: again(names, "--end-jobs") }],
+    scope: { stack, file },
+    leader: plan.voters.declared.find((name) => leads(name, facts.get(name))) ?? plan.coordinator,
+    successor: successorOf(plan.hosts, facts),
+    providerOf: (host) => plan.hosts.get(host)?.provider ?? "",
   };
 }

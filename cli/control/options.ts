@@ -11,6 +11,7 @@ export interface OperateOptions extends InventoryOptions, LimitOptions {
 
 export interface RestartOptions extends OperateOptions {
   readonly endJobs?: boolean;
+  readonly waitForJobs?: boolean;
   /** Only `fleet restart` has this option. */
   readonly service?: string;
 }

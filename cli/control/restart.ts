@@ -1,4 +1,4 @@
-/** Runs `fleet restart`, most of which `fleet rollback` shares. */
+/** Plans the restarts of `fleet restart` and `fleet rollback`, and makes them in waves. */
 
 import { factsIn, factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type Blame, blameFor } from "../../components/fleet/rollout/failures";
@@ -22,12 +22,11 @@ import { sshConnector } from "../../components/host/sshConnector";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { NETWORK } from "../stack/mistakes";
+import { restartAfterJobs } from "./afterJobs";
 import { approve, interruptibly } from "./approval";
 import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { pauseForRollback } from "./repairPause";
-import { endRestart, operationOn } from "./restartEnding";
-import { restartService } from "./restartService";
 import {
   hasEnded,
   type HostResult,
@@ -71,34 +70,6 @@ export const WAVE_SETTINGS = [
   ...(["maxParallel", "allowQuorumLoss", "healthSeconds", "voterReturnSeconds"] as const),
 ];
 
-export async function restart(patterns: readonly string[], options: RestartOptions): Promise<void> {
-  const selection = HostSelection.open(patterns, options, WAVE_SETTINGS);
-  if (!selection) return;
-  if (options.service !== undefined) {
-    const report = await restartService(selection, options.service, options);
-    return endRestart(report, operationOn(selection, new Map(), options), options);
-  }
-  const probes = await surveyWithVoters(selection);
-  const { reached, unusable } = partition(selection.chosen, probes);
-  const old = reached.filter(({ facts }) => facts.oldDaemon);
-  const detail = "an old daemon runs here, which only `up` with p2p:takeover replaces";
-  const held = old.map(({ host }): HostResult => ({
-    host: host.name,
-    outcome: "held",
-    detail,
-    cause: "old-daemon",
-  }));
-  const hosts = reached.filter((one) => !old.includes(one));
-  const change: RestartPlan = {
-    phase: "restart",
-    hosts,
-    others: [...held, ...unusable],
-    describe: () => "",
-  };
-  const report = await applyChange(selection, probes, change, options);
-  endRestart(report, operationOn(selection, probes, options), options);
-}
-
 /** Probes the hosts, and all voters if one of them is among those. */
 export function surveyWithVoters(
   selection: HostSelection,
@@ -134,7 +105,12 @@ export async function applyChange(
       const hosts = change.hosts.filter(({ host }) => !except.includes(host.name));
       return restartAll(selection, probes, { ...change, hosts }, options, signal);
     };
-    const results = await (change.around?.(probes, restart, signal) ?? restart([]));
+    const first = await (change.around?.(probes, restart, signal) ?? restart([]));
+    const restartOne = (name: string) =>
+      restart(change.hosts.flatMap(({ host }) => (host.name === name ? [] : host.name)));
+    const results = options.waitForJobs
+      ? await restartAfterJobs(selection, change.hosts, first, restartOne, signal)
+      : first;
     const others = change.others.filter(({ host }) => !results.some((one) => one.host === host));
     const isDeferred = results.some(({ outcome, isArmed }) => outcome === "deferred" && !isArmed);
     return {
@@ -143,7 +119,7 @@ export async function applyChange(
       hosts: [...results, ...others],
       ...(lacksPause && { lacksPause }),
       advice: isDeferred
-        ? ["`fleet drain` waits for a host's training to finish; --end-jobs ends it instead."]
+        ? ["--wait-for-jobs waits for a host's training to finish; --end-jobs ends it instead."]
         : [],
     };
   });
@@ -154,7 +130,7 @@ function planOf(
   { plan, settings }: HostSelection,
   probes: Probes,
   { phase, hosts, describe }: RestartPlan,
-  { endJobs = false }: RestartOptions,
+  { endJobs = false, waitForJobs }: RestartOptions,
 ): HostResult[] {
   const { voters } = plan;
   const { starting, worker, voter } = orderOf(hosts, voters);
@@ -182,7 +158,8 @@ function planOf(
       leads(name, facts) ? "leader" : role,
       starting.includes(name) ? "its daemon is down" : "",
       describe({ host, facts }),
-      jobsText && `${kept.length > 0 ? "will be deferred:" : "ends"} ${jobsText}`,
+      jobsText &&
+        `${kept.length === 0 ? "ends" : waitForJobs ? "waits for" : "will be deferred:"} ${jobsText}`,
       refusal === undefined
         ? ""
         : settings.allowQuorumLoss

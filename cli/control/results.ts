@@ -1,6 +1,7 @@
 /** Reports what a command plans and achieves on each host, as text, as JSON and as an exit code. */
 
 import { oneLine } from "../../components/features/drain/text";
+import { type HostFault } from "../../components/fleet/conditions/outcome";
 import { describeFallback } from "../../components/fleet/run/versions";
 import { type PhaseResult } from "../../components/host/connector";
 import { wrap } from "../../components/shared/columns";
@@ -42,6 +43,7 @@ export interface HostResult {
 }
 
 type Cause =
+  | HostFault
   | "not-installed"
   | "old-daemon"
   /** A newer version of p2p-fleet has installed it. */
@@ -51,7 +53,7 @@ type Cause =
   /** It has made its pending switch during the command. */
   | "switched"
   /** Another host's failure has stopped the command. */
-  | "stopped"
+  | "after-failure"
   | "vote-needed";
 
 export interface OperationReport<T extends HostResult = HostResult> {
@@ -90,18 +92,21 @@ export const INTERRUPT_NOTICE =
  */
 export function resultOf(host: string, result: PhaseResult, done: string): HostResult {
   if (result.kind === "lost") return { host, outcome: "failed", detail: result.why };
-  const { ok, outcome, error = outcome, notes, rollback } = result.verdict;
+  const { ok, outcome, error = outcome, notes, rollback, steps } = result.verdict;
   const jobsText = notes.join("; ") || "a job runs there";
   if (outcome === "deferred") return { host, outcome, detail: jobsText, jobsText };
   if (outcome === "blocked") return { host, outcome: "held", detail: error };
   if (ok) return { host, outcome: "done", detail: done };
+  const hasCrashed = steps.some(
+    ({ name, status }) => name === "service health" && status === "failed",
+  );
   const state = rollback?.ok ? "is healthy" : "is not healthy either";
   const back = rollback ? `; it is back on ${describeFallback(rollback)}, which ${state}` : "";
   return {
     host,
     outcome: "failed",
     detail: `${error}${back}`,
-    ...(rollback && { wasTried: true }),
+    ...(rollback ? { wasTried: true } : hasCrashed && { cause: "crashed" }),
   };
 }
 

@@ -74,7 +74,7 @@ export async function runWaves(restarts: Restarts, options: WaveOptions): Promis
   const whyStopped = (): Hold | undefined => {
     if (signal.aborted) return { detail: "interrupted" };
     const { stopped: detail } = failures;
-    return detail === undefined ? undefined : { detail, cause: "stopped" };
+    return detail === undefined ? undefined : { detail, cause: "after-failure" };
   };
   const unlessInterrupted = <T>(waiting: Promise<T>): Promise<T | undefined> =>
     waiting.catch((error: unknown) => {

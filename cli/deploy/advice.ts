@@ -8,12 +8,12 @@ import { matchesLimit } from "../../components/fleet/common/limit";
 import { flagOf } from "../../components/fleet/common/overrides";
 import { LIMITED } from "../../components/fleet/conditions/probe";
 import { NO_CANARY } from "../../components/fleet/conditions/rolloutHolds";
-import { TOPICS } from "../../components/fleet/conditions/step";
+import { TOPICS, change, byHand } from "../../components/fleet/conditions/step";
 import { idAfter } from "../../components/fleet/deploys/hostRecord";
 import { commandLine } from "../../components/fleet/next/commandLine";
-import { type Action } from "../../components/fleet/next/nextStep";
+import { type Action, type NextStep } from "../../components/fleet/next/nextStep";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { type RecapStep, type Repetition, stepsOf } from "../../components/fleet/report/steps";
+import { type Repetition, stepsOf } from "../../components/fleet/report/steps";
 import { isCommitId } from "../../components/host/facts/deploys";
 import { nameHosts } from "../control/hostSteps";
 import { type MacResult, macStep } from "../mac/turn";
@@ -21,13 +21,11 @@ import { busyCanaries, type Deployment, type Ending, scopeOf } from "./deploymen
 import { short } from "./lines";
 import { waitStepFromNow } from "./waitText";
 
-const ABOUT_CODE = { effect: "changes", urgency: "code" } as const;
-
 export function stepsAfter(
   deployment: Deployment,
   ending: Ending,
   macs: readonly MacResult[] = [],
-): RecapStep[] {
+): NextStep[] {
   if (ending.pin === "undecided") return [afterUnfinishedRun(deployment)];
   const recap = ending.result;
   const ofPin = ending.pin === "old" ? confirmOldPin(deployment, ending) : pushNewPin(deployment);
@@ -42,8 +40,8 @@ export function stepsAfter(
   const wayBack = ofRun.find(({ topic }) => topic === TOPICS.wayBack);
   if (wayBack || recap.isRejected) return [wayBack ?? shipFix(deployment)];
   const command = commandLine({ stack: deployment.stack, deployId: recap.deployId }, "rollback");
-  const goBack = { advice: "To go back", command };
-  if (macs.some(({ hasSwitched }) => hasSwitched)) return [{ ...goBack, ...ABOUT_CODE }];
+  const goBack = change("To go back", command, "code");
+  if (macs.some(({ hasSwitched }) => hasSwitched)) return [goBack];
   // Every other step assumes the new pin.
   if (deployment.pinnedMeanwhile)
     return [pinAgain(deployment, deployment.pinnedMeanwhile, command)];
@@ -76,7 +74,7 @@ function deployAgain(deployment: Deployment, ...flags: string[]): string {
 }
 
 /** Returns the steps of the run's own recap, without those for which a deploy has a better one. */
-function stepsOfRun(deployment: Deployment, recap: RunRecap, isPinned: boolean): RecapStep[] {
+function stepsOfRun(deployment: Deployment, recap: RunRecap, isPinned: boolean): NextStep[] {
   const waits = lacksCanary(recap);
   const steps = (recap.steps ?? []).filter(({ topic, effect, up }) => {
     // A Mac has had its turn. A node that the team installs by hand needs a folder of the pinned commit.
@@ -98,61 +96,46 @@ function stepsOfRun(deployment: Deployment, recap: RunRecap, isPinned: boolean):
   ];
 }
 
-function afterUnfinishedRun(deployment: Deployment): RecapStep {
+function afterUnfinishedRun(deployment: Deployment): NextStep {
   const { pinned, stack } = deployment;
   const goBack = { advice: "to go back", command: commandLine({ stack }, "deploy", short(pinned)) };
-  return {
-    advice: "To go on",
-    command: commandLine(scopeOf(deployment), "up"),
-    ...ABOUT_CODE,
-    or: hasNewCommit(deployment) ? [goBack] : [],
-  };
+  const goOn = change("To go on", commandLine(scopeOf(deployment), "up"), "code");
+  return { ...goOn, or: hasNewCommit(deployment) ? [goBack] : [] };
 }
 
-function afterEarlyEnd(deployment: Deployment): RecapStep {
+function afterEarlyEnd(deployment: Deployment): NextStep {
   const advice = "Remove the cause of the error above, and then deploy again";
-  return { advice, command: deployAgain(deployment), effect: "manual", urgency: "code" };
+  return byHand(advice, deployAgain(deployment), "code");
 }
 
-function repeatRollback({ stack }: Deployment, { deployId }: RunRecap): RecapStep {
+function repeatRollback({ stack }: Deployment, { deployId }: RunRecap): NextStep {
   const advice = "To repeat the rollback on hosts that this run has changed since";
-  return { advice, command: commandLine({ stack, deployId }, "rollback"), ...ABOUT_CODE };
+  return change(advice, commandLine({ stack, deployId }, "rollback"), "code");
 }
 
 function confirmOldPin(
   deployment: Deployment,
   { unconfirmed, wanted }: Extract<Ending, { pin: "old" }>,
-): RecapStep[] {
+): NextStep[] {
   if (unconfirmed === null) return [];
-  const action = isCommitId(wanted)
-    ? {
-        advice: "To pin the commit to which the fleet has gone back",
-        command: commandLine({ stack: deployment.stack }, "deploy", wanted),
-      }
-    : {
-        advice: "To see what the old pin would change, and to apply it",
-        command: onAllHosts(deployment, "up"),
-      };
-  return [{ ...action, ...ABOUT_CODE, isAlwaysShown: true }];
+  const [advice, command] = isCommitId(wanted)
+    ? [
+        "To pin the commit to which the fleet has gone back",
+        commandLine({ stack: deployment.stack }, "deploy", wanted),
+      ]
+    : ["To see what the old pin would change, and to apply it", onAllHosts(deployment, "up")];
+  return [{ ...change(advice, command, "code"), isAlwaysShown: true }];
 }
 
-function pinAgain(deployment: Deployment, other: string, rollback: string): RecapStep {
-  return {
-    advice: `The next up would ship ${short(other)}. To keep this deploy, pin its commit again`,
-    command: deployAgain(deployment),
-    or: [{ advice: "to take it back", command: rollback }],
-    ...ABOUT_CODE,
-    isAlwaysShown: true,
-  };
+function pinAgain(deployment: Deployment, other: string, rollback: string): NextStep {
+  const advice = `The next up would ship ${short(other)}. To keep this deploy, pin its commit again`;
+  const or = [change("to take it back", rollback)];
+  return { ...change(advice, deployAgain(deployment), "code"), or, isAlwaysShown: true };
 }
 
-function shipFix({ stack }: Deployment): RecapStep {
-  return {
-    advice: "Fix or revert the rejected code, push that, and ship the new commit",
-    command: commandLine({ stack }, "deploy", "COMMIT"),
-    effect: "manual",
-    urgency: "code",
-  };
+function shipFix({ stack }: Deployment): NextStep {
+  const advice = "Fix or revert the rejected code, push that, and ship the new commit";
+  return byHand(advice, commandLine({ stack }, "deploy", "COMMIT"), "code");
 }
 
 /** Returns the step for a Mac that waits for its password, or whose turn has failed. */
@@ -161,18 +144,18 @@ function forMac(
   recap: RunRecap,
   mac: MacResult,
   goBack: Action,
-): RecapStep[] {
+): NextStep[] {
   const leader = recap.leader?.planned;
   if (mac.outcome !== "failed" || mac.command) return macStep("install", mac, leader);
   const advice = `Remove the cause of the failure on ${nameHosts([mac.host], leader)}, and then go on`;
   const urgency = mac.host === leader ? "leader" : "code";
-  return [{ advice, command: deployAgain(deployment), effect: "manual", urgency, or: [goBack] }];
+  return [{ ...byHand(advice, deployAgain(deployment), urgency), or: [goBack] }];
 }
 
-function pushNewPin(deployment: Deployment): RecapStep[] {
+function pushNewPin(deployment: Deployment): NextStep[] {
   if (!hasNewCommit(deployment)) return [];
   const advice = `Commit and push ${deployment.file}. Until then, other checkouts still pin ${short(deployment.pinned)}, and an up from there ships ${short(deployment.pinned)} again`;
-  return [{ advice, effect: "manual", urgency: "later", isAlwaysShown: true }];
+  return [{ ...byHand(advice, undefined, "later"), isAlwaysShown: true }];
 }
 
 /** A held Mac gets no `fleet install`, which would pass over the hold. The wait for a canary ends with its turn. */
@@ -180,13 +163,13 @@ function forHeldMacs(
   deployment: Deployment,
   recap: RunRecap,
   macs: readonly MacResult[],
-): RecapStep[] {
+): NextStep[] {
   const held = macs.flatMap(({ host, outcome }) =>
     outcome === "held" && matchesLimit(host, deployment.limit ?? []) ? host : [],
   );
   if (held.length === 0 || lacksCanary(recap)) return [];
   const advice = `Remove what holds ${nameHosts(held, recap.leader?.planned)}, and then deploy again`;
-  return [{ advice, command: deployAgain(deployment), effect: "manual", urgency: "host" }];
+  return [byHand(advice, deployAgain(deployment))];
 }
 
 /** Returns the step that ships the commit to the hosts outside the limit. */
@@ -194,11 +177,11 @@ function beyondLimit(
   deployment: Deployment,
   recap: RunRecap,
   macs: readonly MacResult[],
-): RecapStep[] {
+): NextStep[] {
   const { target, limit } = deployment;
   const { commits = [], members, pendingHosts = [], groups } = recap;
   const limited = groups.flatMap(({ kind, hosts }) => (kind === "limited" ? hosts : []));
-  const isBehind = commits.some(
+  const behind = commits.filter(
     ({ host, commit }) =>
       commit !== target.commit &&
       limited.includes(host) &&
@@ -206,10 +189,17 @@ function beyondLimit(
       !pendingHosts.includes(host),
   );
   const hasMac = macs.some(({ host }) => !matchesLimit(host, limit ?? []));
-  if (lacksCanary(recap) || !(hasMac || isBehind)) return [];
+  if (lacksCanary(recap) || !(hasMac || behind.length > 0)) return [];
   // `up` does not ask for a Mac's password.
   const command = hasMac
     ? onAllHosts(deployment, "deploy", short(target.commit))
     : onAllHosts(deployment, "up");
-  return [{ advice: "To update the other hosts", command, ...ABOUT_CODE, topic: LIMITED.code }];
+  const others = behind.flatMap(({ host, commit }) =>
+    commit && commit !== deployment.pinned ? host : [],
+  );
+  const ends =
+    others.length > 0
+      ? `. This also replaces the other commit, perhaps a trial, on ${nameHosts(others, null)}`
+      : "";
+  return [{ ...change(`To update the other hosts${ends}`, command, "code"), topic: LIMITED.code }];
 }

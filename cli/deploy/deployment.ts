@@ -9,8 +9,8 @@ import { matchesLimit } from "../../components/fleet/common/limit";
 import { isSet, SWITCHES } from "../../components/fleet/common/overrides";
 import { type PlanEntry } from "../../components/fleet/common/planTypes";
 import { type CommandScope } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type HostCommit, type RunRecap } from "../../components/fleet/report/commits";
-import { type RecapStep } from "../../components/fleet/report/steps";
 import { type MacResult } from "../mac/turn";
 import { type TargetCommit } from "./repository";
 
@@ -53,7 +53,7 @@ export interface Deployed {
   /** The hosts that run the commit in the end. It is undefined if there was no run. */
   readonly updated?: readonly string[];
   /** What is left to do. The caller prints it last. @default nothing */
-  readonly steps?: readonly RecapStep[];
+  readonly steps?: readonly NextStep[];
   /** Set if the commit has had no trial, because the hosts that seemed free have failed, and these were busy. */
   readonly stillBusy?: {
     readonly commit: string;

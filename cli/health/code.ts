@@ -33,12 +33,17 @@ type Probes = ReadonlyMap<string, ProbeResult>;
 export function judgeCode(shardPlan: StackPlan, probes: Probes, pin?: string): FleetCode {
   const deploys = deploysIn({ shardPlan }, probes);
   const { commit } = deploys.ofMostVoters;
-  const isCurrent = pin === undefined || deploys.fleet.isSameCode(pin, commit);
-  return { deploys, pin, commit, pinState: isCurrent ? "current" : stateOfOther(pin, deploys) };
+  return {
+    deploys,
+    pin,
+    commit,
+    pinState: pin === undefined ? "current" : pinStateOf(pin, deploys),
+  };
 }
 
-function stateOfOther(pin: string, deploys: Deploys): PinState {
+export function pinStateOf(pin: string, deploys: Deploys): PinState {
   const { fleet, hostReports } = deploys;
+  if (fleet.isSameCode(pin, deploys.ofMostVoters.commit)) return "current";
   const names = [...hostReports.hosts.keys()];
   // Only the workers know of a trial that has failed, or that was taken back before the voters got it.
   const runsNowhere = names.every((name) => deploys.releaseOn(name).commit !== pin);
@@ -48,10 +53,6 @@ function stateOfOther(pin: string, deploys: Deploys): PinState {
   const isLatest = fleet.isSameCode(pin, fleet.lastOfVoters?.to.commit ?? null);
   return fleet.knows(pin) && !isLatest ? "replaced" : "new";
 }
-
-/** Returns whether an `up` from this checkout would ship code that the fleet has left behind. */
-export const isPinUnwanted = ({ pinState }: FleetCode): boolean =>
-  pinState !== "current" && pinState !== "new";
 
 /** Returns whether a host runs other code than the voters. A commit that changes only other files is the same code. */
 export const differsFromVoters = ({ deploys, commit }: FleetCode, own: string): boolean =>

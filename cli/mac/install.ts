@@ -3,6 +3,8 @@
 import { runInstaller } from "../../components/features/selfManaged/installer";
 import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { factsIn, factsOf } from "../../components/fleet/conditions/commandDecision";
+import { look, change, byHand } from "../../components/fleet/conditions/step";
+import { trialOn } from "../../components/fleet/deploys/trials";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/run/versions";
@@ -18,9 +20,8 @@ import { tableWidth } from "../common/terminal";
 import { UsageError } from "../common/usageError";
 import { deploysIn, refuseIfOvertaken } from "../control/fleetDeploys";
 import { HostSelection, partition, type Probes } from "../control/hostSelection";
-import { hostSteps } from "../control/hostSteps";
+import { hostSteps, operationOn } from "../control/hostSteps";
 import { printNext } from "../control/printNext";
-import { operationOn } from "../control/restartEnding";
 import { type HostResult, INTERRUPTED, tell } from "../control/results";
 import { describeMove, moveOf } from "../control/rollbackPlan";
 import { stepByName } from "../control/rollbackSteps";
@@ -37,7 +38,7 @@ import {
   tryFirst,
   updateOthers,
 } from "./installSteps";
-import { rollBackMac } from "./rollback";
+import { restartMac, rollBackMac } from "./rollback";
 import { releaseOn, surveyAll } from "./turn";
 import { NOT_UNLOCKED, unlock } from "./unlock";
 
@@ -45,6 +46,7 @@ export interface InstallOptions extends InventoryOptions, ForOptions {
   readonly check?: boolean;
   readonly uninstall?: boolean;
   readonly rollback?: boolean;
+  readonly restart?: boolean;
   readonly folder?: string;
   readonly force?: boolean;
   readonly allowDowngrade?: boolean;
@@ -66,7 +68,8 @@ const NO_LOGIN = 255;
 export async function install(name: string, options: InstallOptions): Promise<number> {
   const target = findTarget(name, options);
   const ending =
-    target && (await (options.rollback ? rollBack(name, options) : send(target, options)));
+    target &&
+    (await (options.rollback || options.restart ? operate(name, options) : send(target, options)));
   if (!ending) return 1;
   const { code, verdict, note, steps = [] } = ending;
   const stream = code === 0 ? process.stdout : process.stderr;
@@ -103,12 +106,8 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
   const run = () => withRoot(target, (asRoot) => runWith(asRoot, target, folder, options));
   const isOutdated = (options.folder ?? folder.digest) !== folder.digest;
   const outdated = (step: NextStep) => refused(name, "the stack has another folder by now", step);
-  const withNewFolder: NextStep = {
-    advice: "To use that folder",
-    command: commandLine({ stack, file }, "install", name, ...(check ? ["--check"] : [])),
-    effect: "changes",
-    urgency: "code",
-  };
+  const again = commandLine({ stack, file }, "install", name, ...(check ? ["--check"] : []));
+  const withNewFolder = change("To use that folder", again, "code");
   if (!selection) return isOutdated ? outdated(withNewFolder) : run();
 
   const probes = await surveyAll(selection);
@@ -119,6 +118,22 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
     const step = replaceFolder(name, commit, around);
     return isOutdated ? outdated(step) : refused(name, why, step);
   }
+  const isOfOthers = commit !== null && around.pinned !== undefined && commit !== around.pinned;
+  if (isOutdated && isOfOthers) {
+    const advice = `That folder has commit ${shortCommit(commit)}, which this checkout does not pin, and which may be a trial. Pull, and then see what ${name} needs`;
+    return outdated(look(advice, commandLine({ stack, file }, "why", name), "code"));
+  }
+  const probe = probes.get(name);
+  if (probe?.class === "unreachable" || probe?.class === "untrusted") {
+    const repeat = commandLine({ stack, file }, "install", name, "--folder", folder.digest);
+    const operation = {
+      ...operationOn(selection, probes, options),
+      verb: "install",
+      again: () => repeat,
+    };
+    const steps = hostSteps(partition(selection.chosen, probes).unusable, operation);
+    return { code: NO_LOGIN, verdict: `Nothing was changed on ${name}: ${probe.reason}`, steps };
+  }
   const trial = lacksTrial(evidence, name, around.deploys) ? tryFirst(commit, around) : undefined;
   if (isOutdated) return outdated(trial ?? withNewFolder);
   if (trial && !(await acceptsUntried(name, commit)))
@@ -126,13 +141,15 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
 
   const ending = await run();
   if (ending.code === 0) {
-    const behind = hostsLeftBehind(evidence).filter((one) => one !== name);
+    const behind = hostsLeftBehind(evidence).filter(
+      (one) => one !== name && !trialOn(around.deploys, one, around.pinned),
+    );
     if (behind.length === 0) return ending;
     const note = `${hostList(behind, 6)}: ${wordedFor(behind, "runs other code")}, and will not switch by itself.`;
     return { ...ending, note, steps: trial ? [trial] : updateOthers(behind, commit, around) };
   }
   const [mac] = selection.chosen;
-  const before = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
+  const before = factsOf(probe) ?? lockedFacts(probe);
   const mayHaveSwitched = ending.code === 1 && mac && before?.release.goodCommit !== commit;
   if (!mayHaveSwitched || (await releaseOn(mac))?.goodCommit !== commit) return ending;
   await disarmWorkers(selection, name, folder, outputs);
@@ -144,7 +161,7 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
   return {
     code: ending.code,
     verdict: `${name} runs the new code, but has failed the installer's check; see the error above.`,
-    steps: [{ advice: "To go back", command, effect: "changes", urgency: "fleet" }],
+    steps: [change("To go back", command, "fleet")],
   };
 }
 
@@ -180,12 +197,12 @@ async function runWith(
   if (code === NO_LOGIN) {
     const command = commandLine({ stack, file }, "why", name);
     const advice = `To see why ${name} does not answer`;
-    return { code, verdict, steps: [{ advice, command, effect: "looks", urgency: "absent" }] };
+    return { code, verdict, steps: [look(advice, command, "absent")] };
   }
   const digest = options.folder === undefined ? [] : ["--folder", options.folder];
   const command = commandLine({ stack, file }, "install", name, ...digest, ...flags);
   const advice = "Do what the installer's error says, and then try again";
-  return { code, verdict, steps: [{ advice, command, effect: "manual", urgency: "host" }] };
+  return { code, verdict, steps: [byHand(advice, command)] };
 }
 
 /** Runs the installer, prints what it has said, and returns the exit code of `fleet install`. */
@@ -206,25 +223,35 @@ export async function sendFolder(
   return result.code === 0 ? 0 : 1;
 }
 
-/** Needs no folder, so that the way back is open without the stack's state. */
-async function rollBack(name: string, options: InstallOptions): Promise<Ending | undefined> {
+/** Rolls the Mac back, or restarts it. Neither needs a folder, so both work without the stack's state. */
+async function operate(name: string, options: InstallOptions): Promise<Ending | undefined> {
   const selection = HostSelection.open([name], options, ["healthSeconds"]);
   const [host] = selection?.chosen ?? [];
   if (!selection || !host) return undefined;
-  const { stack, file } = options;
+  const { stack, file, restart } = options;
+  const [action, verb, done] = restart
+    ? (["restart", "restart", "restarted"] as const)
+    : (["rollback", "roll back", "rolled back"] as const);
   if (!host.byInstaller)
     throw new UsageError(
       `${name} does not have p2p_managed: installer`,
-      commandLine({ stack, file }, "rollback", name),
+      commandLine({ stack, file }, action, name),
     );
   // The other hosts know of the deploys and rollbacks that the Mac has missed.
   const probes = await surveyAll(selection);
+  // This command cannot wait for a job, so it is repeated afterwards.
   const again = (_: readonly string[], ...flags: string[]): string =>
-    commandLine({ stack, file, deployId: options.for }, "install", name, "--rollback", ...flags);
-  const operation = { ...operationOn(selection, probes, options), verb: "roll back", again };
+    commandLine(
+      { stack, file, deployId: options.for },
+      "install",
+      name,
+      `--${action}`,
+      ...flags.filter((flag) => flag !== "--wait-for-jobs"),
+    );
+  const operation = { ...operationOn(selection, probes, options), verb, again };
   const unfinished = (code: number, result: HostResult): Ending => ({
     code,
-    verdict: `${name} was not rolled back: ${result.detail}`,
+    verdict: `${name} was not ${done}: ${result.detail}`,
     steps: hostSteps([result], operation),
   });
   const facts = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
@@ -232,6 +259,13 @@ async function rollBack(name: string, options: InstallOptions): Promise<Ending |
     const [result] = partition([host], probes).unusable;
     return result && unfinished(NO_LOGIN, result);
   }
+  if (restart)
+    return withRoot(host, async (asRoot) => {
+      const result = await restartMac(selection, { host, facts }, asRoot, options);
+      return result.outcome === "done"
+        ? { code: 0, verdict: `${name} was restarted.` }
+        : unfinished(1, result);
+    });
   const around = surroundingsOf(selection, probes, options);
   const { deploys } = around;
   refuseIfOvertaken(deploys, options, true);

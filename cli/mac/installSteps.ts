@@ -1,19 +1,20 @@
 /** Chooses the steps with which `fleet install` ends. Pure. */
 
+import { look, change, byHand } from "../../components/fleet/conditions/step";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { idAfter } from "../../components/fleet/deploys/hostRecord";
+import { endedTrials } from "../../components/fleet/deploys/trials";
 import { commandLine, type CommandScope } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/run/versions";
 import { type Facts } from "../../components/host/facts";
 import { isCommitId } from "../../components/host/facts/deploys";
 import { hostList } from "../../components/shared/hostList";
+import { pinStateOf } from "../health/code";
 import { type ReleaseMove } from "../control/rollbackPlan";
 import { stepInRollback } from "../control/rollbackSteps";
 
 const SHOWN_HOSTS = 6;
-const ABOUT_CODE = { effect: "changes", urgency: "code" } as const;
-const BY_HAND = { effect: "manual", urgency: "code" } as const;
 
 /** Says how the fleet and this checkout stand. */
 export interface Surroundings {
@@ -25,30 +26,33 @@ export interface Surroundings {
 }
 
 /** Returns the step that has a canary try the commit, and then ships it to all hosts. */
-export function tryFirst(commit: string | null, { scope, deploys }: Surroundings): NextStep {
+export function tryFirst(
+  commit: string | null,
+  { scope, deploys, pinned }: Surroundings,
+): NextStep {
   const advice = "To have a worker try the code first, and then ship it to every host";
   const deployId = idAfter(deploys.fleet.lastAskedAt, new Date().toISOString());
   const command = isCommitId(commit)
     ? commandLine({ ...scope, deployId }, "deploy", commit, "--wait-for-canary")
     : commandLine(scope, "up");
-  return { advice, command, ...ABOUT_CODE };
+  return change(advice + endedTrials(deploys, commit ?? pinned), command, "code");
 }
 
 /** Returns the step after the refusal of a folder whose code was rejected or rolled back. */
 export function replaceFolder(name: string, commit: string | null, around: Surroundings): NextStep {
-  const { scope, pinned } = around;
+  const { scope, pinned, deploys } = around;
   const or = [
-    {
-      advice: "to install that code anyway",
-      command: commandLine(scope, "install", name, "--force"),
-    },
+    change("to install that code anyway", commandLine(scope, "install", name, "--force")),
   ];
   if (pinned !== undefined && pinned !== commit) {
     const advice = `To make a new folder from the pinned commit, ${shortCommit(pinned)}`;
-    return { advice, command: commandLine(scope, "up"), ...ABOUT_CODE, or };
+    return {
+      ...change(advice + endedTrials(deploys, pinned), commandLine(scope, "up"), "code"),
+      or,
+    };
   }
   const command = commandLine(scope, "deploy", "COMMIT");
-  return { advice: "Choose a commit that works, and ship it", command, ...BY_HAND, or };
+  return { ...byHand("Choose a commit that works, and ship it", command, "code"), or };
 }
 
 /** Returns whether the commit has failed on a host, or its daemon is down. A run may only fail there again. */
@@ -64,20 +68,17 @@ export function updateOthers(
 ): NextStep[] {
   const { scope, pinned, deploys } = around;
   const failed = hosts.filter((name) => hasFailed(deploys.hostReports.hosts.get(name), commit));
-  const looks = failed.slice(0, 1).map((name): NextStep => ({
-    advice: `To see what is wrong with ${name}`,
-    command: commandLine(scope, "why", name),
-    effect: "looks",
-    urgency: "host",
-  }));
+  const looks = failed
+    .slice(0, 1)
+    .map((name) => look(`To see what is wrong with ${name}`, commandLine(scope, "why", name)));
   const others = hosts.filter((name) => !failed.includes(name));
   if (others.length === 0) return looks;
   const [names, command] = [hostList(others, SHOWN_HOSTS), commandLine(scope, "up")];
   if (commit === null || pinned === undefined || pinned === commit)
-    return [{ advice: `To update ${names}`, command, ...ABOUT_CODE }, ...looks];
+    return [change(`To update ${names}${endedTrials(deploys, pinned)}`, command, "code"), ...looks];
   // With another pin, a run would take the Mac's commit back everywhere.
   const advice = `This checkout pins ${shortCommit(pinned)}, and not ${shortCommit(commit)}. Pull, and then update ${names}`;
-  return [{ advice, command, ...BY_HAND }, ...looks];
+  return [byHand(advice, command, "code"), ...looks];
 }
 
 /**
@@ -93,7 +94,9 @@ export function afterMacRollback(
   const last = deploys.fleet.lastOfVoters;
   const up = commandLine(scope, "up");
   const isOfCode = !deploys.fleet.isSameCode(move?.from.commit ?? null, move?.to.commit ?? null);
-  const resumes = hasRepair ? ", which also resumes automatic repair and failover" : "";
+  const resumes =
+    (hasRepair ? ", which also resumes automatic repair and failover" : "") +
+    endedTrials(deploys, pinned);
   const always = hasRepair ? ({ isAlwaysShown: true } as const) : {};
   const commit = last?.to.commit;
   const isFleetBack = last?.action === "rollback" && deploys.fleet.changesCode(last);
@@ -102,36 +105,45 @@ export function afterMacRollback(
     if (last?.action !== "up" || !hasLeftFleet) return [];
     const advice = `The other hosts keep the last deploy, and the next one installs ${name} again. To take it back on them too`;
     const command = commandLine({ ...scope, deployId: last.id }, "rollback");
-    return [{ advice, command, ...BY_HAND }];
+    return [byHand(advice, command, "code")];
   }
   if (!isFleetBack || !isCommitId(commit)) {
     const advice = `Revert the change of the stack's settings or the inventory that was rolled back, if you have not yet. Then apply that${resumes}`;
-    return [{ advice, command: up, ...BY_HAND, ...always }];
+    return [{ ...byHand(advice, up, "code"), ...always }];
   }
+  if (pinned !== undefined && pinStateOf(pinned, deploys) === "new")
+    return [keepNewPin(pinned, scope)];
   if (pinned !== commit) {
     const advice = `The next up would undo the rollback. To pin ${shortCommit(commit)} again, and apply it`;
     const command = commandLine({ ...scope, deployId: last.id }, "deploy", commit);
-    return [{ advice, command, ...ABOUT_CODE, isAlwaysShown: true }];
+    return [
+      { ...change(advice + endedTrials(deploys, pinned), command, "code"), isAlwaysShown: true },
+    ];
   }
   const behind = [...deploys.hostReports.hosts].flatMap(([host, facts]) => {
     const step = stepInRollback(host, facts, deploys, last);
     const needsRun = step.kind === "run" || (step.kind === "stay" && step.isBehind);
     return needsRun && host !== name ? host : [];
   });
-  const run: NextStep =
+  const run =
     behind.length > 0
-      ? {
-          advice: `To finish the rollback on ${hostList(behind.sort(), SHOWN_HOSTS)}${resumes}`,
-          ...ABOUT_CODE,
-        }
-      : {
-          advice: `To renew the folder of ${name} in the stack${resumes}`,
-          effect: "changes",
-          urgency: "later",
-        };
+      ? change(
+          `To finish the rollback on ${hostList(behind.sort(), SHOWN_HOSTS)}${resumes}`,
+          up,
+          "code",
+        )
+      : change(`To renew the folder of ${name} in the stack${resumes}`, up, "later");
   const push = `Pull, make sure that the stack's file still pins ${shortCommit(commit)}, and push it, if you have not yet. Otherwise an up from another checkout undoes the rollback`;
   return [
-    { ...run, command: up, ...always },
-    { advice: push, ...BY_HAND, isAlwaysShown: true },
+    { ...run, ...always },
+    { ...byHand(push, undefined, "code"), isAlwaysShown: true },
   ];
 }
+
+/** Returns the step after a rollback if a later commit is pinned by now. Pinning the old one would take that fix away. */
+export const keepNewPin = (pinned: string, scope: Surroundings["scope"]): NextStep =>
+  look(
+    `The stack pins ${shortCommit(pinned)} by now, and that stays. To see what is left to do`,
+    commandLine(scope, "status"),
+    "code",
+  );

@@ -1,4 +1,4 @@
-/** Rolls back the Macs whose sudo needs a password. Their turn comes after that of all other hosts. */
+/** Rolls back or restarts the Macs whose sudo needs a password. Their turn comes after that of all other hosts. */
 
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Connector } from "../../components/host/connector";
@@ -54,38 +54,72 @@ export async function rollBackMac(
   );
 }
 
-/** Gives each Mac that the report has as planned its turn, and returns the report with the results. */
-export async function withMacsRolledBack(
+export async function restartMac(
+  selection: HostSelection,
+  { host, facts }: Reached,
+  asRoot: Connector,
+  { endJobs = false }: { readonly endJobs?: boolean },
+): Promise<HostResult> {
+  tell(host.name, "restarting");
+  const request = { ...restartRequest(selection, host), endJobs };
+  return resultOf(host.name, await runAgent(host, facts, "restart", request, asRoot), "restarted");
+}
+
+export function withMacsRolledBack(
   selection: HostSelection,
   macs: readonly Reached[],
   report: OperationReport,
   { rollback: deploy, id }: RollbackPlan,
   options: RestartOptions,
 ): Promise<OperationReport> {
+  const detail = "it does not report the release of the plan any more";
+  return withMacTurns(selection, macs, report, options, {
+    verb: "roll back",
+    flag: "--rollback",
+    deployId: id,
+    act: async (mac, asRoot) =>
+      (await releaseOn(mac.host))?.current === mac.facts.release.current
+        ? rollBackMac(selection, mac, asRoot, { endJobs: options.endJobs, deploy })
+        : { host: mac.host.name, outcome: "held", detail },
+  });
+}
+
+interface MacChange {
+  readonly verb: string;
+  /** With this flag, `fleet install` makes the same change later. */
+  readonly flag: "--rollback" | "--restart";
+  readonly deployId?: string;
+  /** Says which failure holds the Macs. @default none */
+  readonly stop?: string | undefined;
+  readonly act: (mac: Reached, asRoot: Connector) => Promise<HostResult>;
+}
+
+/** Gives each Mac that the report has as planned its turn, and returns the report with the results. */
+export async function withMacTurns(
+  selection: HostSelection,
+  macs: readonly Reached[],
+  report: OperationReport,
+  options: RestartOptions,
+  { verb, flag, deployId, stop, act }: MacChange,
+): Promise<OperationReport> {
   if (!report.confirmed) return report;
-  const scope = { stack: options.stack, file: options.file, deployId: id };
-  const flags = ["--rollback", ...(options.endJobs ? ["--end-jobs"] : [])];
+  const scope = { stack: options.stack, file: options.file, deployId };
+  const flags = [flag, ...(options.endJobs ? ["--end-jobs"] : [])];
   const hosts: MacResult[] = [];
   const isInterrupted = (): boolean => report.interrupted || hosts.some((one) => one.interrupted);
   for (const row of report.hosts) {
     const mac = row.outcome === "planned" && macs.find(({ host }) => host.name === row.host);
     if (!mac) hosts.push(row);
     else if (isInterrupted()) hosts.push({ ...row, outcome: "held", detail: "interrupted" });
+    else if (stop) hosts.push({ ...row, outcome: "held", detail: stop, cause: "after-failure" });
     else {
       const command = commandLine(scope, "install", row.host, ...flags);
-      const act = async (asRoot: Connector): Promise<HostResult> =>
-        (await releaseOn(mac.host))?.current === mac.facts.release.current
-          ? rollBackMac(selection, mac, asRoot, { endJobs: options.endJobs, deploy })
-          : {
-              ...row,
-              outcome: "held",
-              detail: "it does not report the release of the plan any more",
-            };
-      hosts.push(await takeTurn(selection, { host: mac.host, command, act }, options));
+      const turn = { host: mac.host, command, act: (asRoot: Connector) => act(mac, asRoot) };
+      hosts.push(await takeTurn(selection, turn, options));
     }
   }
   const advice = hosts.flatMap(({ host, command }) =>
-    command ? `To roll back ${host}: ${command}` : [],
+    command ? `To ${verb} ${host}: ${command}` : [],
   );
   return { ...report, hosts, interrupted: isInterrupted(), advice: [...report.advice, ...advice] };
 }

@@ -1,6 +1,7 @@
-/** Takes a Mac whose sudo needs a password through its turn in a deploy or a rollback. */
+/** Takes a Mac whose sudo needs a password through its turn in a deploy, a rollback or a restart. */
 
 import { factsIn, factsOf } from "../../components/fleet/conditions/commandDecision";
+import { change } from "../../components/fleet/conditions/step";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
@@ -38,13 +39,13 @@ export const NEEDS_PASSWORD = "its sudo needs a password";
 
 /** Returns the step for a Mac whose turn has ended with a command, because its password was not given. */
 export function macStep(
-  verb: "install" | "roll back",
+  verb: "install" | "roll back" | "restart",
   { host, command }: MacResult,
   leader: string | null | undefined,
 ): NextStep[] {
   if (command === undefined) return [];
   const advice = `To ${verb} ${nameHosts([host], leader)}, whose sudo needs a password`;
-  return [{ advice, command, effect: "changes", urgency: host === leader ? "leader" : "code" }];
+  return [change(advice, command, host === leader ? "leader" : "code")];
 }
 
 /** Probes a Mac without its password. A selection no longer does that once it knows that the Mac needs one. */

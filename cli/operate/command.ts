@@ -12,9 +12,15 @@ import { inventoryOption, stackOption } from "../stack/settings";
 const HOSTS = "host names and patterns with * and ?, separated by commas or spaces";
 const END_JOBS = "also where a training job runs, which is then lost";
 const WAVES =
-  "One worker goes first, then the voters (see p2p:voterRestarts) with the leader last, beside the other workers. A failure holds the rest. A voter is held if the quorum needs it; P2P_ALLOW_QUORUM_LOSS=true overrides that. A host that trains is deferred, and selfplay is ended. After Ctrl-C, hosts that have begun finish, and no other begins.";
+  "One worker goes first, then the voters (see p2p:voterRestarts) with the leader last, beside the other workers. A failure holds the rest. A voter is held if the quorum needs it; P2P_ALLOW_QUORUM_LOSS=true overrides that. A host that trains is deferred, and selfplay is ended. A Mac whose sudo needs a password comes last, and a terminal asks for it. After Ctrl-C, hosts that have begun finish, and no other begins.";
 const EXIT_CODES =
   "Exit codes: 0 done, 1 not confirmed, or a host failed, was held or could not be reached, 2 wrong usage, 3 done except for hosts that train, 130 interrupted.";
+
+const waitOption = (): Option =>
+  new Option(
+    "--wait-for-jobs",
+    "drain each deferred host, restart it after its job, and let it work again",
+  ).conflicts(["endJobs", "service"]);
 
 function withCommonOptions(command: Command): Command {
   return command
@@ -32,10 +38,11 @@ export function restartCommand(): Command {
     .description("Restart the daemon on hosts, in waves that keep the quorum.")
     .argument("[hosts...]", HOSTS)
     .option("--end-jobs", END_JOBS)
+    .addOption(waitOption())
     .option("--service <name>", "restart this service of p2p:services instead; no daemon restarts")
     .addHelpText("after", notes(WAVES, EXIT_CODES, "Example: fleet restart 'vast-*' --stack prod"))
     .action(async (hosts: string[], options: RestartOptions) => {
-      const { restart } = await import("../control/restart");
+      const { restart } = await import("./restart");
       await withOpenLogins(() => restart(namedHosts(hosts, options), options));
     });
 }
@@ -47,6 +54,7 @@ export function rollbackCommand(): Command {
     )
     .argument("[hosts...]", `${HOSTS} (default: the hosts of the last deploy)`)
     .option("--end-jobs", END_JOBS)
+    .addOption(waitOption())
     .addOption(forOption())
     .option("--write", "put the old commit back into the stack's file without asking")
     .addOption(

@@ -9,19 +9,24 @@ import {
   whyNotEnforced,
 } from "../../components/features/drain/text";
 import { findUniqueData, type UniqueData } from "../../components/features/drain/uniqueData";
+import { change, byHand } from "../../components/fleet/conditions/step";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { operatorName } from "../../components/fleet/settings/operator";
 import { type Facts } from "../../components/host/facts";
 import { type DrainFact } from "../../components/host/facts/drain";
 import { describeJobs } from "../../components/host/facts/jobs";
 import { sshConnector, withSsh } from "../../components/host/sshConnector";
+import { hostList } from "../../components/shared/hostList";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { approve, interruptibly } from "../control/approval";
 import { HostSelection, partition, type Reached, runAgent } from "../control/hostSelection";
 import { type OperateOptions } from "../control/options";
+import { printNext } from "../control/printNext";
 import { type HostResult, printReport, type OperationReport, tell } from "../control/results";
 import { NETWORK } from "../stack/mistakes";
 import { collect, collectingLeader, describeCollected } from "./collect";
-import { type Waited, waitForJobs } from "./waitForJobs";
+import { type Waited, waitForJobs } from "../control/waitForJobs";
 
 interface DrainResult extends HostResult {
   readonly drain?: DrainFact | null;
@@ -72,6 +77,7 @@ export async function drain(
     },
   );
   printReport(report, options);
+  if (collects && !options.json) printNext(afterCollecting(report.hosts, options));
   // A comparison of files may still be under way.
   if (report.interrupted) process.stdout.write("", () => process.exit());
 }
@@ -218,4 +224,28 @@ function adviceOn({ host, data, collected }: DrainResult): string[] {
     ...listFiles(data, SHOWN_FILES).map((line) => `  ${line}`),
     ...(isAllCopied(data) ? [] : [`  ${rest}`]),
   ];
+}
+
+/** Returns the step for the hosts that stay drained after `--collect`. */
+function afterCollecting(
+  results: readonly DrainResult[],
+  { stack, file }: OperateOptions,
+): NextStep[] {
+  const drained = results.filter(({ drain }) => drain);
+  const [scope, hosts] = [{ stack, file }, drained.map(({ host }) => host)];
+  const names = hostList(hosts, SHOWN_FILES);
+  const step = drained.every(({ outcome, data }) => outcome === "done" && data)
+    ? byHand(
+        `to give ${names} back, set status: retired in the inventory; then see the plan`,
+        commandLine(scope, "preview"),
+      )
+    : byHand(
+        "wait for the jobs, or remove the cause that is named above; then collect again",
+        commandLine(scope, "drain", ...hosts, "--collect"),
+      );
+  const resume = change(
+    `let ${names} take work again`,
+    commandLine(scope, "drain", ...hosts, "--end"),
+  );
+  return hosts.length > 0 ? [{ ...step, or: [resume] }] : [];
 }

@@ -1,11 +1,11 @@
 /** After a rollback, puts the old commit back into the stack's file if the user agrees. */
 
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { canAsk, confirm } from "../common/confirm";
 import { UsageError } from "../common/usageError";
 import { type HostSelection } from "../control/hostSelection";
 import { type RollbackOptions } from "../control/options";
 import { readPin, withCommit, writeCommit } from "../deploy/sourcePin";
-import { stackFlagOf } from "../stack/flag";
 
 interface WrittenPin {
   readonly commit: string;
@@ -30,7 +30,7 @@ export async function offerPin(
     const question = `\nPut ${commit.slice(0, 7)} back into ${pin.file}, so that the next up keeps it?`;
     if (!options.write && !(await confirm(question))) return undefined;
     writeCommit(pin, commit);
-    const up = `npx fleet up${stackFlagOf(options)}`;
+    const up = commandLine({ stack: options.stack }, "up");
     const advice = [
       `${pin.file} pins ${commit.slice(0, 7)} again. Commit and push it.`,
       ...(settings.repair ? [`fleet repair and failover are suspended until you run: ${up}`] : []),

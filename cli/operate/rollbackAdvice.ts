@@ -4,6 +4,8 @@
  * Rules: docs/operate/releases.md#rollback
  */
 
+import { look, change, byHand } from "../../components/fleet/conditions/step";
+import { endedTrials } from "../../components/fleet/deploys/trials";
 import { commandLine, type CommandScope } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { minute } from "../../components/fleet/report/text";
@@ -41,7 +43,7 @@ export interface Aftermath {
   readonly lacksPause?: true;
 }
 
-const asked = (step: NextStep, advice = step.advice): Advice => ({
+export const asked = (step: NextStep, advice = step.advice): Advice => ({
   steps: [step],
   entries: [step.command ? `${advice}: ${step.command}` : `${advice}.`],
 });
@@ -101,15 +103,14 @@ export function adviceForRun(words: string, names: readonly string[], after: Aft
   if (commit === undefined) {
     const rest = ", restore the settings first, and then apply them with a run";
     const advice = `${words} ${shown}${rest}`;
-    return [asked({ advice, effect: "manual", urgency: "code" }, `${words} ${stored}${rest}`)];
+    return [asked(byHand(advice, undefined, "code"), `${words} ${stored}${rest}`)];
   }
   const command = commandLine(scopeOf(after, names), "deploy", commit);
-  const step = { advice: `${words} ${shown}`, command, effect: "changes", urgency } as const;
+  const step = change(`${words} ${shown}`, command, urgency);
   const hasCrashed = results.some(({ host, wasTried }) => wasTried && names.includes(host));
   // The old code has run and failed there, so a run fails too until somebody has removed the cause.
   const advice = `Once the earlier release can run, finish the rollback on ${shown}`;
-  const afterCause = { advice, command, effect: "manual", urgency: "host" } as const;
-  return [asked(hasCrashed ? afterCause : step, `${words} ${stored}`)];
+  return [asked(hasCrashed ? byHand(advice, command) : step, `${words} ${stored}`)];
 }
 
 /** Advises on the hosts that have not gone back, and need no run for that. */
@@ -142,19 +143,17 @@ export function adviceForOpenHosts(after: Aftermath): Advice {
 /** The earlier release was not healthy on these hosts, so another attempt would fail too. */
 function afterCrash([first]: readonly MacResult[], { scope, leader }: Operation): NextStep[] {
   if (!first) return [];
-  const fix = {
-    advice: "if the old code cannot run any more, ship a fix instead",
-    command: commandLine(scope, "deploy", "COMMIT"),
-  };
-  return [
-    {
-      advice: `To see why the earlier release has failed on ${first.host}`,
-      command: commandLine(scope, "logs", first.host),
-      effect: "looks",
-      urgency: first.host === leader ? "leader" : "code",
-      or: [fix],
-    },
-  ];
+  const advice = `To see why the earlier release has failed on ${first.host}`;
+  const fix = change(
+    "if the old code cannot run any more, ship a fix instead",
+    commandLine(scope, "deploy", "COMMIT"),
+  );
+  const step = look(
+    advice,
+    commandLine(scope, "logs", first.host),
+    first.host === leader ? "leader" : "code",
+  );
+  return [{ ...step, or: [fix] }];
 }
 
 /** Names the run that updates the hosts on an older release, and the one that lets repair go on. */
@@ -168,13 +167,13 @@ export function adviceForFleet(after: Aftermath): Advice[] {
   const names = plan.rollback ? behind.sort() : [];
   const alsoTo = "To bring that release also to";
   const up = commandLine({ ...operation.scope, limit }, "up");
-  const later = { effect: "changes", urgency: "later" } as const;
+  const ended = endedTrials(plan.deploys, commit);
   const updates = isPinned
-    ? [asked({ advice: `${alsoTo} ${hostList(names, SHOWN_HOSTS)}`, command: up, ...later })]
+    ? [asked(change(`${alsoTo} ${hostList(names, SHOWN_HOSTS)}${ended}`, up))]
     : adviceForRun(alsoTo, names, after);
   // These hosts run no withdrawn code, so they can wait until the others have gone back.
   const [update] = names.length > 0 ? updates : [];
-  const steps = (update?.steps ?? []).map((step) => ({ ...step, urgency: later.urgency }));
+  const steps = (update?.steps ?? []).map((step): NextStep => ({ ...step, urgency: "later" }));
   const entries = update?.entries ?? [];
   if (!isPaused) return [{ steps, entries }];
 
@@ -183,19 +182,18 @@ export function adviceForFleet(after: Aftermath): Advice[] {
     : "Automatic repair and failover are suspended";
   const onAll = commandLine(operation.scope, "up");
   const isOneRun = steps[0]?.command === onAll;
-  const resume: NextStep =
+  const resume =
     isPinned && commit !== undefined
-      ? {
-          advice: `${paused}. ${isOneRun ? `${steps[0]?.advice}, and to` : "To"} resume them`,
-          command: onAll,
-          ...later,
-        }
-      : {
-          advice: `${paused}. Once the stack's settings agree with the rollback, resume them`,
-          command: onAll,
-          ...later,
-          effect: "manual",
-        };
+      ? change(
+          `${paused}. ${isOneRun ? `${steps[0]?.advice}, and to resume them` : `To resume them${ended}`}`,
+          onAll,
+          "later",
+        )
+      : byHand(
+          `${paused}. Once the stack's settings agree with the rollback, resume them${ended}`,
+          onAll,
+          "later",
+        );
   return [{ steps: [...(isOneRun ? [] : steps), { ...resume, isAlwaysShown: true }], entries }];
 }
 
@@ -205,6 +203,5 @@ export function adviceForVoters({ plan, operation }: Aftermath): Advice[] {
   if (!plan.rollback?.ofWorkers || last?.action !== "up") return [];
   const advice = `To take back the voters' deploy of ${minute(last.id)}`;
   const command = commandLine({ ...operation.scope, deployId: last.id }, "rollback");
-  const step = { command, effect: "manual", urgency: "later" } as const;
-  return [asked({ ...step, advice: `${advice}, if you meant that one` }, advice)];
+  return [asked(byHand(`${advice}, if you meant that one`, command, "later"), advice)];
 }

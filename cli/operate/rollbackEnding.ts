@@ -7,10 +7,9 @@ import { type NextStep } from "../../components/fleet/next/nextStep";
 import { isCommitId } from "../../components/host/facts/deploys";
 import { canAsk } from "../common/confirm";
 import { type HostSelection, type Probes, type Reached } from "../control/hostSelection";
-import { nameHosts, type Operation, whereFinished } from "../control/hostSteps";
+import { nameHosts, type Operation, whereFinished, operationOn } from "../control/hostSteps";
 import { type RollbackOptions } from "../control/options";
 import { printNext } from "../control/printNext";
-import { operationOn } from "../control/restartEnding";
 import {
   exitCodeOf,
   hasEnded,
@@ -21,6 +20,8 @@ import {
 } from "../control/results";
 import { commitAfter, type ReleaseMove } from "../control/rollbackPlan";
 import { nameOf, type RollbackPlan, takesCodeBack } from "../control/rollbackSteps";
+import { pinStateOf } from "../health/code";
+import { keepNewPin } from "../mac/installSteps";
 import { offerPin } from "./offerPin";
 import { adviceOnSettings } from "./pinAdvice";
 import {
@@ -30,6 +31,7 @@ import {
   adviceForVoters,
   adviceWithoutMove,
   type Aftermath,
+  asked,
   hostsForRun,
   isOnItsWay,
 } from "./rollbackAdvice";
@@ -60,7 +62,11 @@ export async function endRollback(
   const isFinal = hasEnded(report, options);
   const moves = movesMade(report, plan.steps);
 
-  const target = isFinal ? commitToPin(ended, moves, report.confirmed) : undefined;
+  // A rollback that is only finished on some hosts leaves a later pin alone.
+  const pinned = settings.source?.commit ?? "";
+  const isRetry = plan.isRepeated && (options.for !== undefined || settings.limit.length > 0);
+  const keepsPin = isRetry && pinned !== "" && pinStateOf(pinned, plan.deploys) === "new";
+  const target = isFinal && !keepsPin ? commitToPin(ended, moves, report.confirmed) : undefined;
   const written = target === undefined ? undefined : await offerPin(selection, target, options);
   const commit = written?.commit ?? settings.source?.commit ?? null;
   const isOfSettings = plan.rollback && !takesCodeBack(plan);
@@ -84,14 +90,13 @@ export async function endRollback(
   const hasPlan = results.some(({ outcome }) => outcome === "planned");
   const isIdle = !report.confirmed && !hasPlan && !written && lacking.length === 0;
   const idle = isIdle && ended.hosts.length > 0 ? [adviceWithoutMove(ended.hosts, after)] : [];
-  const onSettings = adviceOnSettings(moves, {
-    ...pin,
-    hasRequirementsFile,
-    keptDeploy: keptByVoters(ended, moves, target),
-  });
-  const run = runs ? [] : adviceForRun(FINISH, lacking, after);
+  const keptDeploy = keptByVoters(ended, moves, target);
+  const onSettings = keepsPin
+    ? asked(keepNewPin(pinned, operation.scope))
+    : adviceOnSettings(moves, { ...pin, hasRequirementsFile, keptDeploy });
+  const run = runs || keepsPin ? [] : adviceForRun(FINISH, lacking, after);
   const rest = [
-    ...(isFinal ? [adviceForOpenHosts(after), ...adviceForFleet(after)] : []),
+    ...(isFinal ? [adviceForOpenHosts(after), ...(keepsPin ? [] : adviceForFleet(after))] : []),
     ...adviceForVoters(after),
   ];
   if (options.json) {

@@ -5,8 +5,10 @@
  * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
  */
 
+import { change } from "../../components/fleet/conditions/step";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { switchOfRun } from "../../components/fleet/deploys/switchUnderWay";
+import { hasWaitingCommit } from "../../components/fleet/deploys/trials";
 import {
   deploysOfWorkers,
   isRollbackWithoutVoters,
@@ -25,7 +27,6 @@ import { deploysIn } from "../control/fleetDeploys";
 import { type HostSelection, type Probes } from "../control/hostSelection";
 import { type RollbackOptions } from "../control/options";
 import { type RollbackPlan } from "../control/rollbackSteps";
-import { stackFlagOf } from "../stack/flag";
 import { afterSwitches } from "./rollbackDuringRun";
 
 const RUN_GOES_ON =
@@ -45,15 +46,18 @@ export function refuseIfUnclear(
       return;
     throw new UsageError(
       `no host that answers has the deploy of ${minute(options.for)}; nothing was changed`,
-      `to see the deploys: npx fleet status --history${stackFlagOf(options)}`,
+      `to see the deploys: ${commandLine({ stack: options.stack }, "status", "--history")}`,
     );
   }
   const [pin, { commit }] = [selection.settings.source?.commit, deploys.ofMostVoters];
   if (!pin || lastKnown?.action === "rollback" || !isCommitId(commit)) return;
-  if (wasDeployed(deploys, pin) || hasCanary(deploysIn(selection, probes))) return;
+  // A checkout that has not pulled still pins the good deploy, but the voters know of the merge.
+  const isBehind = wasDeployed(deploys, pin);
+  if (isBehind && !(lastKnown === deploys.fleet.lastOfVoters && hasWaitingCommit(deploys))) return;
+  if (hasCanary(deploysIn(selection, probes))) return;
   const missing = missingHosts(selection, probes, deploys);
   // Without any deploy, there is no good one to withdraw.
-  if (!lastKnown && missing.length === 0) return;
+  if (!lastKnown && (isBehind || missing.length === 0)) return;
 
   const where = [...probes.keys()].some((name) => deploys.on(name).isRejected(pin))
     ? "which a canary has rejected"
@@ -61,9 +65,12 @@ export function refuseIfUnclear(
       ? `which only ${hostList(missing, 6)} may have got, and no answer comes from there`
       : "which is not deployed on any host";
   const width = tableWidth();
-  const step = choiceOf(commit, lastKnown, selection.settings.limit, options);
+  const meant = isBehind ? "that commit, pull; then" : "the pinned commit,";
+  const step = choiceOf(meant, commit, lastKnown, selection.settings.limit, options);
   const lines = [
-    `the stack pins ${pin.slice(0, 7)}, ${where}; nothing was changed`,
+    isBehind
+      ? `a later run has prepared a commit that is not deployed yet, and that this checkout does not pin; nothing was changed`
+      : `the stack pins ${pin.slice(0, 7)}, ${where}; nothing was changed`,
     ...REMARKS.flatMap((text) => wrap(text, width, "", "")),
     "",
     ...renderNext([step], asText(width)),
@@ -89,6 +96,7 @@ function hasCanary(deploys: Deploys): boolean {
 
 /** Offers both meanings of the command, each with those of its flags that apply. The one that restarts nothing is first. */
 function choiceOf(
+  meant: string,
   running: string,
   lastKnown: Deploy | undefined,
   limit: readonly string[],
@@ -107,13 +115,9 @@ function choiceOf(
     advice: `to take back the last known deploy, of ${minute(lastKnown.id)}, as well`,
     command: commandLine(scope, "rollback", ...shared, ...own),
   };
-  return {
-    advice: `if you meant the pinned commit, you need to restore only the pin; the fleet stays on ${running.slice(0, 7)}`,
-    command: commandLine(scope, "deploy", running, ...shared),
-    or: takeBack ? [takeBack] : [],
-    effect: "changes",
-    urgency: "code",
-  };
+  const advice = `if you meant ${meant} you need to restore only the pin; the fleet stays on ${running.slice(0, 7)}`;
+  const restore = commandLine(scope, "deploy", running, ...shared);
+  return { ...change(advice, restore, "code"), or: takeBack ? [takeBack] : [] };
 }
 
 /** Returns the hosts that do not answer, and those that have left the inventory since the voters' last run. */

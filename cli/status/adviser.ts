@@ -1,5 +1,7 @@
 /** Gives `fleet status` the same next steps that `fleet why` names. Pure. */
 
+import { successorOf } from "../../components/fleet/conditions/hostStep";
+import { look } from "../../components/fleet/conditions/step";
 import { commandLine, type CommandName } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { limitFor } from "../../components/fleet/report/retry";
@@ -10,13 +12,7 @@ import { explain, type FleetObservation } from "../health/explain";
 import { type HostsStatus } from "../health/fleetStatus";
 import { fleetStep } from "../why/fleetSteps";
 import { nextStep } from "../why/next";
-import {
-  type StepScope,
-  look,
-  onFleet,
-  type RankedStep,
-  type StepContext,
-} from "../why/stepContext";
+import { type StepScope, onFleet, type StepContext } from "../why/stepContext";
 
 /** Knows the steps and the commands for the user's inventory and stack. */
 export interface Adviser {
@@ -37,17 +33,22 @@ export function adviserFor(
   invocationOf: (host?: string) => StepScope,
   code?: FleetCode,
 ): Adviser {
-  const ofFleet: StepContext = { ...invocationOf(), observation, code, hosts: [], limit: "*" };
-  const stepFor = (names: readonly string[], topic: Topic): RankedStep => {
+  const successor = successorOf(hosts, observation.facts);
+  const ofFleet: StepContext = {
+    ...invocationOf(),
+    observation,
+    code,
+    successor,
+    hosts: [],
+    limit: "*",
+  };
+  const stepFor = (names: readonly string[], topic: Topic): NextStep => {
     const [first = ""] = names;
     const host = hosts.get(first);
     // The leader's queue also names nodes that are not in the inventory.
     if (!host && typeof topic !== "string") return fleetStep(topic, ofFleet);
     if (!host)
-      return {
-        ...look(`see what is wrong with ${first}`, onFleet(ofFleet, "why", first)),
-        urgency: "host",
-      };
+      return look(`see what is wrong with ${first}`, onFleet(ofFleet, "why", first), "host");
     const invocation = invocationOf(first);
     const together = names.filter((name) => invocationOf(name).stack === invocation.stack);
     const limit = limitFor([...together].sort(), [...hosts.keys()]) ?? first;

@@ -1,9 +1,10 @@
 /** Decides what needs attention in a fleet: one concern for each cause, with its step. Every form of the status has these. Pure. */
 
 import { describeNoContact, NO_CONTACT } from "../../components/fleet/conditions/noContact";
+import { look, change, byHand } from "../../components/fleet/conditions/step";
 import { stragglers } from "../../components/fleet/leader/followers";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
-import { type NextStep, URGENCIES } from "../../components/fleet/next/nextStep";
+import { type NextStep, URGENCIES, rankOfStep } from "../../components/fleet/next/nextStep";
 import { isBroken } from "../../components/fleet/voters/leadership";
 import { hostList } from "../../components/shared/hostList";
 import { alike, type AlikeFindings, type HostFinding } from "../health/alike";
@@ -13,7 +14,8 @@ import { isNewFleet, needsUpkeep } from "../health/hostNeeds";
 import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "../health/lastPass";
 import { type FleetTrouble, troublesOf } from "../health/troubles";
 import { describeNoQuorum } from "../health/verdict";
-import { byHand, change, look, restartStep, runCommand } from "../why/stepContext";
+import { withRun } from "../why/codeSteps";
+import { restartStep } from "../why/stepContext";
 import { leaderlessStep } from "../why/workSteps";
 import { type Adviser } from "./adviser";
 import { codeConcerns } from "./codeConcerns";
@@ -52,10 +54,7 @@ export function attentionOf(status: FleetStatus, adviser: Adviser): Attention {
       ? [
           {
             text: `open to everybody who knows the name: ${hostList(tunnels.open, SHOWN_HOSTS)}`,
-            next: {
-              ...change("close the tunnels", runCommand(context)),
-              urgency: "fleet",
-            } as const,
+            next: { ...withRun(context, change("close the tunnels")), urgency: "fleet" } as const,
           },
         ]
       : []),
@@ -75,8 +74,7 @@ export function attentionOf(status: FleetStatus, adviser: Adviser): Attention {
   return { concerns, steps: steps.filter((step) => step !== undefined) };
 }
 
-const rankOf = ({ next }: Concern): number =>
-  next ? URGENCIES.indexOf(next.urgency) : URGENCIES.length;
+const rankOf = ({ next }: Concern): number => (next ? rankOfStep(next) : URGENCIES.length);
 
 /** Returns a concern for each cause among the hosts and the work. A lost quorum or leader stands below the hosts that are down. */
 function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkConcerns): Concern[] {

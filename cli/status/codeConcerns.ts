@@ -1,5 +1,7 @@
 /** Words which hosts lack the wanted commit, and whether they get it by themselves. Pure. */
 
+import { look } from "../../components/fleet/conditions/step";
+import { trialOn } from "../../components/fleet/deploys/trials";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/run/versions";
 import { hungTraining } from "../../components/fleet/work/idleTraining";
@@ -11,7 +13,6 @@ import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
 import { codeNeedOf, lastFailureOn, switchesByItself } from "../health/hostNeeds";
 import { describeRollout } from "../health/rollout";
 import { pinStep } from "../why/codeSteps";
-import { look } from "../why/stepContext";
 import { type Adviser } from "./adviser";
 
 const PIN_TEXTS: Readonly<Record<Exclude<PinState, "current">, string>> = {
@@ -59,10 +60,7 @@ export function codeConcerns(
   if (status.hosts.some(({ switching }) => switching)) return { concerns: [], steps: [] };
   // Without a commit that most voters run, an `up` may or may not be what is wanted.
   if (status.rollout && !code?.commit) {
-    const next = {
-      ...look("see what a run would change", command("preview")),
-      urgency: "code",
-    } as const;
+    const next = look("see what a run would change", command("preview"), "code");
     return { concerns: [{ text: describeRollout(status.rollout), next }], steps: [] };
   }
   const lacking = lackingHosts(status, code);
@@ -73,14 +71,18 @@ export function codeConcerns(
         ? undefined
         : lastFailureOn(context.observation.facts.get(one.host));
       const cause = failure ? `; the last run has failed there: ${failure}` : "";
-      return { host: one.host, text: describeLack(one, code) + cause };
+      const isTrial = code && trialOn(code.deploys, one.host, code.pin);
+      return {
+        host: one.host,
+        text: describeLack(one, code) + (isTrial ? "; this is a trial" : cause),
+      };
     });
   const groups = alike(findings, status.leader?.planned);
   const ofPin = pinStep(context);
   if (ofPin && code?.pin && code.pinState !== "current") {
     const text = `this checkout pins commit ${shortCommit(code.pin)}, ${PIN_TEXTS[code.pinState]}; the voters run ${shortCommit(code.commit ?? "")}`;
     const details = groups.map((one) => one.text);
-    return { concerns: [{ text, details, next: { ...ofPin, urgency: "code" } }], steps: [] };
+    return { concerns: [{ text, details, next: ofPin }], steps: [] };
   }
   return {
     concerns: groups.map(({ text, names }) => ({ text, next: stepFor(names, "code") })),

@@ -1,30 +1,21 @@
 /** Chooses the steps for problems of the whole fleet, and for failures of the network. Pure. */
 
 import { type FailedCheck, REMEDY_BY_CAUSE } from "../../components/fleet/checks/text";
+import { look, change, byHand } from "../../components/fleet/conditions/step";
 import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { minute } from "../../components/fleet/report/text";
 import { type Problem } from "../../components/fleet/work/types";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { hostList } from "../../components/shared/hostList";
 import { REMEDIES } from "../health/problems";
-import { mendStep } from "./codeSteps";
-import {
-  byHand,
-  change,
-  codeIn,
-  inVotersStack,
-  look,
-  onFleet,
-  type DraftStep,
-  scopeOfDeploy,
-  type RankedStep,
-  type StepContext,
-} from "./stepContext";
+import { withRun } from "./codeSteps";
+import { codeIn, inVotersStack, onFleet, scopeOfDeploy, type StepContext } from "./stepContext";
 
 const SHOWN_HOSTS = 3;
 
 /** Returns the step for a problem of the fleet, or of a node that is not in the inventory. */
-export function fleetStep(problem: Problem, context: StepContext): RankedStep {
+export function fleetStep(problem: Problem, context: StepContext): NextStep {
   const urgency = problem.host === null ? "leader" : "host";
   return { urgency, ...remedyFor(problem, { ...inVotersStack(context), hosts: [] }) };
 }
@@ -39,7 +30,7 @@ const IN_LEADERS_LOG: Partial<Record<Problem["kind"], [question: string, service
   ],
 };
 
-function remedyFor({ kind, host }: Problem, context: StepContext): DraftStep {
+function remedyFor({ kind, host }: Problem, context: StepContext): NextStep {
   const full = onFleet(context, "status", "--full");
   if (kind === "data-lost")
     return lossStep(
@@ -75,7 +66,7 @@ const RECENT_DEPLOY_SECONDS = 24 * 3600;
  * Puts the rollback of a recent deploy before the step, which becomes its alternative.
  * @param failingSeconds for how long the fault has lasted; one that is older than the deploy has another cause
  */
-export function afterDeploy(step: DraftStep, context: StepContext, failingSeconds = 0): DraftStep {
+export function afterDeploy(step: NextStep, context: StepContext, failingSeconds = 0): NextStep {
   const last = codeIn(context)?.deploys.fleet.lastOfVoters;
   const age = (Date.now() - Date.parse(last?.id ?? "")) / 1000;
   const isSuspect = failingSeconds > 0 ? failingSeconds <= age : age <= RECENT_DEPLOY_SECONDS;
@@ -83,18 +74,16 @@ export function afterDeploy(step: DraftStep, context: StepContext, failingSecond
   const advice = `take back the deploy of ${minute(last.id)}, unless the fault was there before it`;
   const command = commandLine({ ...scopeOfDeploy(context), limit: [] }, "rollback");
   return {
-    ...change(advice, command),
-    urgency: "code",
+    ...change(advice, command, "code"),
     or: [{ advice: step.advice, command: step.command }],
   };
 }
 
 /** Returns the step for data that the leader no longer has. */
-export function lossStep(context: StepContext, advice: string): DraftStep {
+export function lossStep(context: StepContext, advice: string): NextStep {
   const ofVoters = inVotersStack(context);
   return {
-    ...byHand(`${advice}; then check again`, onFleet(context, "status", "--full")),
-    urgency: "fleet",
+    ...byHand(`${advice}; then check again`, onFleet(context, "status", "--full"), "fleet"),
     or: [
       { advice: "go on without that data", command: onFleet(ofVoters, "leader", "--accept-loss") },
     ],
@@ -106,7 +95,7 @@ export function lossStep(context: StepContext, advice: string): DraftStep {
  * @param question completes "to see"
  * @param service its log is read instead of the daemon's, if the leader has that service
  */
-export function leaderLogStep(context: StepContext, question: string, service?: string): DraftStep {
+export function leaderLogStep(context: StepContext, question: string, service?: string): NextStep {
   const { hosts, leader } = context.observation.status;
   const name = leader?.leaders[0] ?? leader?.planned;
   const found = hosts.find(({ host }) => host === name);
@@ -123,13 +112,13 @@ export function leaderLogStep(context: StepContext, question: string, service?: 
 }
 
 /** Returns the step for a path, a relay, a monitor or a service that carries no requests. */
-export function checkStep(check: FailedCheck, given: StepContext): RankedStep {
+export function checkStep(check: FailedCheck, given: StepContext): NextStep {
   const { kind, direction, cause, hosts } = check;
   const context = { ...given, hosts, limit: hosts.join() };
   const names = hostList(hosts, SHOWN_HOSTS);
   const step =
     kind === "service"
-      ? mendStep(context, `start the ${check.name} on ${names} again`)
+      ? withRun(context, change(`start the ${check.name} on ${names} again`))
       : byHand(
           `to mend the ${kind} ${check.name} ${direction} ${names}, ${REMEDY_BY_CAUSE[cause]}; then check again`,
           onFleet(context, "why", ...hosts.slice(0, 1)),

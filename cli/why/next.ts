@@ -1,51 +1,40 @@
 /** Chooses the next step for a host, for `fleet why` and for `fleet status`. Pure. */
 
-import { type Urgency } from "../../components/fleet/next/nextStep";
+import { look, change } from "../../components/fleet/conditions/step";
+import { type Urgency, type NextStep } from "../../components/fleet/next/nextStep";
 import { isStillPending } from "../../components/host/facts/pending";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { type Topic } from "../health/concern";
 import { type Explanation } from "../health/explain";
 import { codeNeedOf, needsUpkeep } from "../health/hostNeeds";
 import { troublesOf } from "../health/troubles";
-import { catchUpStep, macStep, mendStep } from "./codeSteps";
+import { catchUpStep, isSuspect, macStep, withRun, pinStep } from "./codeSteps";
 import { checkStep, leaderLogStep } from "./fleetSteps";
-import { silentMemberStep, sudoStep, undeployedStep, unhealthyStep } from "./stateSteps";
+import { stateStep, sudoStep } from "./stateSteps";
 import {
   codeIn,
   inVotersStack,
-  look,
   namesIn,
   onFleet,
   onHost,
   optional,
-  type DraftStep,
   restartStep,
-  type RankedStep,
   type StepContext,
 } from "./stepContext";
-import {
-  diskStep,
-  MOVE_LEADER,
-  obstacleStep,
-  problemStep,
-  refusedWorkStep,
-  trainingStep,
-} from "./workSteps";
+import { diskStep, obstacleStep, problemStep, refusedWorkStep, trainingStep } from "./workSteps";
 
 /** Returns the step for the topic, or by default for the most basic thing that is wrong. */
-export function nextStep(
-  explanation: Explanation,
-  context: StepContext,
-  topic?: Topic,
-): RankedStep {
+export function nextStep(explanation: Explanation, context: StepContext, topic?: Topic): NextStep {
   const remedy =
     (topic ? stepAbout(topic, explanation, context) : firstStep(explanation, context)) ??
     quietStep(explanation, context);
-  return { ...remedy, urgency: remedy.urgency ?? urgencyOf(explanation) };
+  return { ...remedy, urgency: remedy.urgency ?? urgencyOf(explanation, context) };
 }
 
-function urgencyOf({ plan, status }: Explanation): Urgency {
-  if (plan.coordinator) return "leader";
+function urgencyOf({ plan, status }: Explanation, { observation }: StepContext): Urgency {
+  const { alive, quorum } = observation.status.voters;
+  const isMissed = plan.voter && status?.state !== "HEALTHY" && alive <= quorum;
+  if (plan.coordinator || isMissed) return "leader";
   return status?.state === "UNREACHABLE" ? "absent" : "host";
 }
 
@@ -53,7 +42,7 @@ function stepAbout(
   topic: Topic,
   explanation: Explanation,
   context: StepContext,
-): DraftStep | undefined {
+): NextStep | undefined {
   const { status, obstacles } = explanation;
   if (typeof topic !== "string") return problemStep(topic, explanation, context);
   switch (topic) {
@@ -72,13 +61,15 @@ function stepAbout(
       return sudoStep(context);
     case "queue":
       return refusedWorkStep(explanation.host, context);
-    case "code":
-      return status?.selfManaged ? macStep(context) : catchUpStep(context);
-    case "upkeep":
-      return {
-        urgency: "later",
-        ...mendStep(context, `restore what is missing or was changed on ${namesIn(context)}`),
-      };
+    case "code": {
+      if (!status?.selfManaged) return catchUpStep(context);
+      const step: NextStep = { urgency: "later", ...macStep(context) };
+      return isSuspect(context) && !pinStep(context) ? optional(step) : step;
+    }
+    case "upkeep": {
+      const advice = `restore what is missing or was changed on ${namesIn(context)}`;
+      return withRun(context, change(advice, undefined, "later"));
+    }
     case "stale-keys":
       return {
         ...restartStep(context, "to apply the edit, which ends running selfplay"),
@@ -87,20 +78,10 @@ function stepAbout(
   }
 }
 
-function stateStep(explanation: Explanation, context: StepContext): DraftStep | undefined {
-  const { status, plan } = explanation;
-  if (status === null) return undeployedStep(explanation, context);
-  if (status.state === "HEALTHY") return undefined;
-  if (status.selfManaged) return silentMemberStep(explanation, context);
-  const step = unhealthyStep(status.state, explanation, context);
-  const isLost = plan.coordinator && status.state === "UNREACHABLE" && !status.inMesh;
-  return isLost ? { ...step, or: [MOVE_LEADER] } : step;
-}
-
 /** Returns the first step that is needed: for the host's own causes, and then for what it shares with the fleet. */
-function firstStep(explanation: Explanation, context: StepContext): DraftStep | undefined {
+function firstStep(explanation: Explanation, context: StepContext): NextStep | undefined {
   const { host, status, obstacles, problems, failedChecks } = explanation;
-  if (status === null) return undeployedStep(explanation, context);
+  if (status === null) return stateStep(explanation, context);
   const { observation } = context;
   const facts = observation.facts.get(host);
   const causes = troublesOf(observation).filter((one) => one.host === host);
@@ -126,7 +107,7 @@ function firstStep(explanation: Explanation, context: StepContext): DraftStep | 
 }
 
 /** Returns what is worth a look on a host for which nothing is known to be wrong. */
-function quietStep(explanation: Explanation, context: StepContext): DraftStep {
+function quietStep(explanation: Explanation, context: StepContext): NextStep {
   const { host, status, leader, lostClaims, leaderIsSelfManaged } = explanation;
   const [stall] = status?.observed?.stalls ?? [];
   const watch = optional(

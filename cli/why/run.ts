@@ -1,5 +1,6 @@
 /** Probes what `fleet why` needs, and prints the explanation. */
 
+import { successorOf } from "../../components/fleet/conditions/hostStep";
 import { isAlive, isSeenAlive } from "../../components/fleet/voters/quorum";
 import { dependsOnAllHosts } from "../../components/fleet/work/problems";
 import { formatFinding, quote } from "../../hosts/finding";
@@ -82,6 +83,7 @@ export async function runWhy(
     ...invocationsIn(context, plan, options)(name),
     observation: observed,
     code: judgeCode(shardPlan, observed.probes, settings.source?.commit),
+    successor: successorOf(plan.hosts, observed.facts),
     hosts: [name],
     limit: name,
   });

@@ -1,139 +1,56 @@
 /** Chooses the step for a host that is not deployed, does not answer, or whose daemon is not healthy. Pure. */
 
-import { type NodeState } from "../../components/fleet/report/state";
+import { hostStep, faultOf } from "../../components/fleet/conditions/hostStep";
+import { type HostFault } from "../../components/fleet/conditions/outcome";
+import { look, change, byHand } from "../../components/fleet/conditions/step";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { isFlagged } from "../../components/fleet/state/leader";
 import { lacksStartFiles } from "../../components/host/notes/start";
 import { lockedFacts } from "../../components/host/sudoPassword";
-import { type KeyFault } from "../../components/ssh/failure";
-import { type Explanation, mayHaveStopped } from "../health/explain";
+import { type Explanation } from "../health/explain";
 import { hasOwnDaemon, isNewFleet, lastFailureOn } from "../health/hostNeeds";
-import { LIST_APIS } from "../sync/fetchPages";
-import { macCommand } from "./codeSteps";
-import {
-  byHand,
-  change,
-  codeIn,
-  look,
-  namesIn,
-  onFleet,
-  onHost,
-  optional,
-  type DraftStep,
-  restartStep,
-  runCommand,
-  type StepContext,
-} from "./stepContext";
+import { macStep, withRun } from "./codeSteps";
+import { type StepContext, onFleet, onHost, namesIn, optional, restartStep } from "./stepContext";
 
-export function undeployedStep({ host, plan, mesh }: Explanation, context: StepContext): DraftStep {
-  if (plan.action === "refused")
-    return byHand(
-      `correct the entry of ${host} in the inventory, and then check it`,
-      onFleet(context, "check"),
-    );
-  if (plan.leaving && mesh.state === "up")
-    return change(`uninstall ${host}, which is retired but still runs`, runCommand(context));
-  return byHand(
-    `to deploy ${host}, change its entry in the inventory, and then see the plan`,
-    onFleet(context, "plan"),
-  );
-}
-
-/** Returns the step for a host that only its peers report on, and that they do not hear. */
-export function silentMemberStep({ host, mesh }: Explanation, context: StepContext): DraftStep {
-  const status = onFleet(context, "status");
-  if (mesh.state === "unknown") {
-    const advice = `start the other daemons, because only they can tell whether ${host} runs`;
-    return { ...change(advice, runCommand({ ...context, hosts: [] })), urgency: "later" };
-  }
-  const probe = context.observation.probes.get(host);
-  if (hasOwnDaemon(probe))
-    return byHand(
-      `restore the network between ${host} and the other hosts; then check again`,
-      status,
-    );
-  if (lockedFacts(probe))
-    return change(
-      `install the voters' commit on ${host}, which starts its daemon; this asks for its sudo password`,
-      macCommand(context),
-    );
-  const start = `ask the owner of ${host} to start its daemon`;
-  // The stack's folder has the pinned commit, which a canary may not have tried.
-  return (codeIn(context)?.pinState ?? "current") === "current"
-    ? byHand(
-        `${start}, or to install it from the folder that this writes`,
-        onFleet(context, "outputs", "--format", "node", "--host", host),
-      )
-    : byHand(`${start}, and then check again`, status);
-}
-
-export const sudoStep = (context: StepContext): DraftStep =>
-  byHand(
-    `let the SSH user of ${namesIn(context)} run sudo without a password; to log in`,
-    onHost(context, "ssh"),
-  );
-
-export function unhealthyStep(
-  state: Exclude<NodeState, "HEALTHY">,
-  explanation: Explanation,
-  context: StepContext,
-): DraftStep {
-  const { host, login, refusals, lastError } = explanation;
-  const [names, run] = [namesIn(context), runCommand(context)];
-  const facts = context.observation.facts.get(host);
-  switch (state) {
+/** Returns undefined for a host that is healthy. */
+export function stateStep(explanation: Explanation, context: StepContext): NextStep | undefined {
+  const { host, status, login, lastError } = explanation;
+  if (status === null) return undeployedStep(explanation, context);
+  if (status.state === "HEALTHY") return undefined;
+  if (status.selfManaged) return silentMemberStep(explanation, context);
+  const names = namesIn(context);
+  const [probe, facts] = [
+    context.observation.probes.get(host),
+    context.observation.facts.get(host),
+  ];
+  switch (status.state) {
     case "UNTRUSTED": {
-      const unpinned = login?.unpinned ?? host;
-      return change(
-        `compare the SSH fingerprint of ${unpinned} with its provider's, and record the key`,
-        onFleet(context, "trust", unpinned),
-      );
+      // The key that is missing may be that of a jump host.
+      const hosts = login?.unpinned && login.unpinned !== host ? [login.unpinned] : context.hosts;
+      return faultStep("untrusted", explanation, { ...context, hosts });
     }
-    case "UNREACHABLE":
-      return unreachableStep(explanation, context);
-    case "SLOW":
-      return byHand(
-        `log in to ${host}, and find out what makes its login or its commands slow`,
-        onHost(context, "ssh"),
-      );
     case "DEGRADED":
       if (facts && lacksStartFiles(facts))
-        return change(`restore the files that the daemon on ${names} needs to start`, run);
-      return lockedFacts(context.observation.probes.get(host))
-        ? sudoStep(context)
-        : byHand(
-            facts
-              ? `log in to ${host}, and remove the cause that is named above`
-              : `log in to ${host}, and remove the cause that is named above; if that is the wrong user, correct ssh_user in the inventory instead`,
-            onHost(context, "ssh"),
-          );
+        return withRun(
+          context,
+          change(`restore the files that the daemon on ${names} needs to start`),
+        );
+      return lockedFacts(probe) ? sudoStep(context) : faultStep("degraded", explanation, context);
+    case "UNREACHABLE":
+    case "SLOW":
+      return faultStep(faultOf(probe), explanation, context);
     case "BLOCKED":
-      return byHand(
-        `stop the program that has the daemon's port on ${names}, or set p2p:takeover if it is an old daemon; then start ours`,
-        run,
-      );
     case "NOT STARTED":
-      if (refusals.length > 0)
-        return byHand(
-          `remove what keeps ${names} from being installed, as described above, and then install it`,
-          run,
-        );
-      if (lastFailureOn(facts))
-        return byHand(
-          `remove the cause of the failed run on ${names}, which is named above, and then try again`,
-          run,
-        );
-      return isNewFleet(context.observation.facts)
-        ? change("install the fleet", runCommand({ ...context, hosts: [] }))
-        : change(
-            `${facts?.service && facts.service.state !== "absent" ? "start" : "install"} the daemon on ${names}`,
-            run,
-          );
+      return startStep(explanation, context);
     case "CRASHED":
       return lastError?.includes("ModuleNotFoundError")
-        ? change(
-            `reinstall the daemon's packages on ${names} (a module that your code has added goes into p2p:requirements first)`,
-            run,
+        ? withRun(
+            context,
+            change(
+              `reinstall the daemon's packages on ${names} (a module that your code has added goes into p2p:requirements first)`,
+            ),
           )
-        : look(`read why the daemon on ${host} keeps exiting`, onHost(context, "logs"));
+        : faultStep("crashed", explanation, context);
     case "STARTING":
       return optional(look(`watch the daemon on ${host} start`, onHost(context, "logs", "-f")));
     case "ISOLATED":
@@ -143,59 +60,77 @@ export function unhealthyStep(
   }
 }
 
-function unreachableStep(explanation: Explanation, context: StepContext): DraftStep {
-  const { host, provider, login, mesh } = explanation;
-  const names = namesIn(context);
-  if (login?.result === "host-key-changed")
-    return byHand(
-      `find out why the SSH key of ${host} has changed, and only then record the new one`,
-      onFleet(context, "trust", "--replace", host),
-    );
-  if (login?.result === "login-refused") return refusedLoginStep(login.keyFault, context);
-  const isHeard = mesh.state === "up" || mesh.state === "silent";
-  const isUp = isHeard && !mayHaveStopped(explanation);
-  if (Object.hasOwn(LIST_APIS, provider) && login?.result !== "stalled")
-    return look(
-      isUp
-        ? `the machine runs; ask the provider whether the SSH address of ${names} has moved`
-        : `ask the provider whether ${names} ${context.hosts.length === 1 ? "has" : "have"} stopped or moved`,
-      onFleet(context, `sync ${provider}`),
-    );
-  const ssh = onHost(context, "ssh");
-  if (login?.result === "stalled")
-    return byHand(
-      `restart sshd on ${names} from the machine's console, or reboot it; then try the login`,
-      ssh,
-    );
-  const isRented = provider !== "local" && provider !== "unknown";
-  const advice = isUp
-    ? `the machine runs; check ssh_user, the SSH address, sshd and the firewall of ${names}`
-    : isRented
-      ? `see at the provider whether the machine has stopped, and start ${names} there; if it runs, check its SSH address, sshd and firewall`
-      : `check whether ${names} ${context.hosts.length === 1 ? "has" : "have"} stopped, gone to sleep or lost the network, and mend that`;
-  const step = byHand(`${advice}; then try the login`, ssh);
-  const canLeave = !isUp && !explanation.plan.voter && !explanation.plan.coordinator;
-  return canLeave
-    ? { ...step, or: [{ advice: "delete its entry from the inventory, if the machine is gone" }] }
-    : step;
+function faultStep(
+  fault: HostFault,
+  { provider, leader }: Explanation,
+  context: StepContext,
+): NextStep {
+  return hostStep(fault, {
+    ...context,
+    names: namesIn(context),
+    provider,
+    leader: leader?.planned ?? null,
+    command: (...words) => onFleet(context, ...words),
+  });
 }
 
-function refusedLoginStep(fault: KeyFault | undefined, context: StepContext): DraftStep {
-  const names = namesIn(context);
-  // `fleet ssh` may succeed with these faults, and so would prove nothing.
-  const andCheck = (advice: string) =>
-    byHand(`${advice}; then check again`, onHost(context, "why"));
-  if (fault === "expired") return andCheck(`renew the SSH certificate for ${names}`);
-  if (fault === "tailscale-ssh")
-    return andCheck(
-      `open the link of Tailscale's check if there is one, or let an ssh rule of the tailnet's policy accept the login to ${names} without a check`,
+function undeployedStep({ host, plan, mesh }: Explanation, context: StepContext): NextStep {
+  if (plan.action === "refused")
+    return byHand(
+      `correct the entry of ${host} in the inventory, and then check it`,
+      onFleet(context, "check"),
     );
-  if (fault === "needs-ssh")
-    return andCheck(
-      `let ${names} accept a key that needs no token or second step, and name it with ssh_key`,
-    );
+  if (plan.leaving && mesh.state === "up")
+    return withRun(context, change(`uninstall ${host}, which is retired but still runs`));
   return byHand(
-    `correct ssh_user and ssh_key of ${names}, or authorize the key there; then try the login`,
+    `to deploy ${host}, change its entry in the inventory, and then see the plan`,
+    onFleet(context, "plan"),
+  );
+}
+
+/** Returns the step for a host that only its peers report on, and that they do not hear. */
+function silentMemberStep(explanation: Explanation, context: StepContext): NextStep {
+  const { host, mesh } = explanation;
+  if (mesh.state === "unknown") {
+    const advice = `see why the other daemons are down, because only they can tell whether ${host} runs`;
+    return look(advice, onFleet(context, "status"), "later");
+  }
+  const probe = context.observation.probes.get(host);
+  if (hasOwnDaemon(probe))
+    return byHand(
+      `restore the network between ${host} and the other hosts; then check again`,
+      onFleet(context, "status"),
+    );
+  const release = lockedFacts(probe)?.release;
+  if (release?.current === null) return macStep(context);
+  return faultStep(release ? "stopped" : "stopped-at-owner", explanation, context);
+}
+
+export const sudoStep = (context: StepContext): NextStep =>
+  byHand(
+    `let the SSH user of ${namesIn(context)} run sudo without a password; to log in`,
     onHost(context, "ssh"),
   );
+
+/** Returns the step for a daemon that does not run. It needs a run only if it cannot start as it is. */
+function startStep(explanation: Explanation, context: StepContext): NextStep {
+  const { host, status, refusals, plan } = explanation;
+  const [names, facts] = [namesIn(context), context.observation.facts.get(host)];
+  const isInstalled = facts?.release.good && facts.service && facts.service.state !== "absent";
+  // With its release, a former leader would lead again.
+  const canStart =
+    isInstalled && !facts.oldDaemon && (plan.coordinator || !isFlagged(facts, false));
+  const cause =
+    status?.state === "BLOCKED"
+      ? `stop the program that has the daemon's port on ${names}, or set p2p:takeover if it is an old daemon; then start ours`
+      : refusals.length > 0 && !canStart
+        ? `remove what keeps ${names} from being installed, as described above, and then install it`
+        : lastFailureOn(facts) &&
+          `remove the cause of the failed run on ${names}, which is named above, and then start the daemon`;
+  const start = faultStep("stopped", explanation, context);
+  if (canStart) return cause ? byHand(cause, start.command) : start;
+  if (cause) return withRun(context, byHand(cause));
+  return isNewFleet(context.observation.facts)
+    ? withRun({ ...context, hosts: [] }, change("install the fleet"))
+    : withRun(context, change(`install the daemon on ${names}`));
 }

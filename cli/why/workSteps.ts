@@ -1,5 +1,9 @@
 /** Chooses the step for a host whose daemon runs, but whose work is held up. Pure. */
 
+import { copyFailures } from "../../components/features/copies/lag";
+import { look, change, byHand } from "../../components/fleet/conditions/step";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { isSinceStart } from "../../components/fleet/work/activity";
 import { cutOffHosts, isAffected } from "../../components/fleet/checks/leaderContact";
 import { hungTraining, idleTraining, killCommand } from "../../components/fleet/work/idleTraining";
 import { OBSTACLES } from "../../components/fleet/work/obstacles";
@@ -10,21 +14,19 @@ import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp
 import { type Explanation, type WorkObstacle } from "../health/explain";
 import { lacksSpace } from "../health/hostNeeds";
 import { REMEDIES } from "../health/problems";
-import { mendStep, withdrawnStep } from "./codeSteps";
+import { withdrawnStep, withRun } from "./codeSteps";
 import { afterDeploy, fleetStep, leaderLogStep, lossStep } from "./fleetSteps";
 import {
-  byHand,
-  change,
   inVotersStack,
-  look,
   namesIn,
   onFleet,
   onHost,
   optional,
-  type DraftStep,
   restartStep,
-  runCommand,
   type StepContext,
+  codeIn,
+  trains,
+  ifLeaderIsLost,
 } from "./stepContext";
 
 const STORAGE_REMEDIES: Readonly<Record<StorageProblem["cause"], string>> = {
@@ -41,7 +43,7 @@ export function diskStep(
   { status }: Explanation,
   context: StepContext,
   faults = status?.storage ?? [],
-): DraftStep {
+): NextStep {
   const names = namesIn(context);
   const [fault] = faults;
   const df = onHost(context, "ssh", "df", fault?.cause === "no-inodes" ? "-i" : "-h");
@@ -67,7 +69,7 @@ export function diskStep(
 export function trainingStep(
   { host, jobs, status }: Explanation,
   context: StepContext,
-): DraftStep | undefined {
+): NextStep | undefined {
   const idle = idleTraining(jobs ?? [], status?.work?.gpuPercent);
   if (idle.length === 0) return undefined;
   const kill = onHost(context, "exec", "--", ...killCommand(idle).split(" "));
@@ -88,7 +90,7 @@ export function obstacleStep(
   { kind }: WorkObstacle,
   explanation: Explanation,
   context: StepContext,
-): DraftStep {
+): NextStep {
   const { host, leader, service } = explanation;
   const names = namesIn(context);
   switch (kind) {
@@ -111,13 +113,11 @@ export function obstacleStep(
         onHost(context, "ssh", "nvidia-smi"),
       );
     case "drained":
-      return {
-        ...change(
-          `when ${host} is to take work again, end its drain`,
-          onHost(context, "drain", "--end"),
-        ),
-        urgency: "later",
-      };
+      return change(
+        `when ${host} is to take work again, end its drain`,
+        onHost(context, "drain", "--end"),
+        "later",
+      );
     case "disk":
       return diskStep(explanation, context, explanation.status?.storage?.filter(lacksSpace));
     case "memory":
@@ -132,15 +132,15 @@ export function obstacleStep(
         ),
       );
     case "memory-installed":
-      return byHand(
-        `for ${names}, ${OBSTACLES[kind].remedy}; then apply that`,
-        runCommand({ ...context, hosts: [] }),
+      return withRun(
+        { ...context, hosts: [] },
+        byHand(`for ${names}, ${OBSTACLES[kind].remedy}; then apply that`),
       );
   }
 }
 
 /** Returns the step for a leader whose queue refuses the nodes that were not in its inventory when it started. */
-export function refusedWorkStep(leader: string, context: StepContext): DraftStep {
+export function refusedWorkStep(leader: string, context: StepContext): NextStep {
   const { facts, status } = context.observation;
   const ofLeader = { ...inVotersStack(context), hosts: [leader], limit: leader };
   const restart = restartStep(ofLeader, "so that its queue knows all hosts");
@@ -149,11 +149,11 @@ export function refusedWorkStep(leader: string, context: StepContext): DraftStep
   if (refused.some((name) => known.has(name))) return restart;
   const entry = `${refused[0] ?? "NAME"}: { ssh_host: ADDRESS, p2p_enabled: false }`;
   const advice = `add the refused nodes to the inventory (\`${entry}\` for one that somebody else deploys) and apply that; then restart the leader`;
-  return { ...byHand(advice, restart.command), urgency: "later" };
+  return byHand(advice, restart.command, "later");
 }
 
 /** Returns the step for a host that reaches too few voters, or not the leader. */
-export function cutOffStep(context: StepContext): DraftStep {
+export function cutOffStep(context: StepContext): NextStep {
   const { lostContact } = context.observation.status;
   const [host = ""] = context.hosts;
   if (!lostContact || !isAffected(host, lostContact))
@@ -165,9 +165,9 @@ export function cutOffStep(context: StepContext): DraftStep {
         ...byHand(
           `restore the network of the leader ${lostContact.leader}; the log of ${host} has the errors`,
           logs,
+          "fleet",
         ),
-        urgency: "fleet",
-        or: [MOVE_LEADER],
+        or: ifLeaderIsLost(context),
       }
     : byHand(
         `restore a path from ${namesIn(ofCutOff)} to the leader; behind NAT, that takes the tailnet, a tunnel or an open relay. The log has the errors`,
@@ -175,43 +175,38 @@ export function cutOffStep(context: StepContext): DraftStep {
       );
 }
 
-/** A new leader starts without the old one's data unless it is the standby, so this names the page and no command. */
-export const MOVE_LEADER = {
-  advice: "make another host the leader, if this one is lost (docs/operate/leader.md)",
-};
-
 /** Returns the step for a fleet without a leader, or with several. */
-export function leaderlessStep(context: StepContext): DraftStep {
+export function leaderlessStep(context: StepContext): NextStep {
   const { hosts, leader } = context.observation.status;
-  const ofVoters = inVotersStack(context);
+  const ofVoters = { ...inVotersStack(context), hosts: [] };
   const planned = hosts.find(({ host }) => host === leader?.planned);
   if (!planned)
     return leader?.planned
       ? look("see who follows whom", onFleet(ofVoters, "leader"))
-      : byHand(
-          "give one voter role: coordinator in the inventory, and then apply that",
-          runCommand({ ...ofVoters, hosts: [] }),
+      : withRun(
+          ofVoters,
+          byHand("give one voter role: coordinator in the inventory, and then apply that"),
         );
   if (planned.state !== "HEALTHY")
-    return look(
-      `see why the leader ${planned.host} is down`,
-      onFleet(ofVoters, "why", planned.host),
-    );
+    return {
+      ...look(`see why the leader ${planned.host} is down`, onFleet(ofVoters, "why", planned.host)),
+      or: planned.state === "UNREACHABLE" ? ifLeaderIsLost(context) : undefined,
+    };
   const others = leader?.leaders.filter((name) => name !== planned.host) ?? [];
   if (others.length === 0) return leaderLogStep(ofVoters, "why it does not take the lead");
   const advice = `make ${others.join(" and ")} step down, so that only ${planned.host} leads`;
-  return afterDeploy(change(advice, runCommand({ ...ofVoters, hosts: [] })), ofVoters);
+  return afterDeploy(withRun(ofVoters, change(advice)), ofVoters);
 }
 
 export function problemStep(
   problem: Problem,
   explanation: Explanation,
   context: StepContext,
-): DraftStep {
+): NextStep {
   const { kind, service: named } = problem;
   const { host, status } = explanation;
   const names = namesIn(context);
-  const logs = (advice: string): DraftStep =>
+  const logs = (advice: string): NextStep =>
     status?.selfManaged
       ? byHand(`${advice} on that machine; then check again`, onFleet(context, "status", "--full"))
       : look(advice, onHost(context, "logs"));
@@ -235,9 +230,11 @@ export function problemStep(
     case "gpu-unseen":
       return restartStep(context, "because it looks for a GPU only at its start");
     case "cannot-train":
-      return byHand(
-        `correct p2p:requirements, or set training_enabled to false for ${names}; then apply that`,
-        runCommand(context),
+      return withRun(
+        context,
+        byHand(
+          `correct p2p:requirements, or set training_enabled to false for ${names}; then apply that`,
+        ),
       );
     case "service-down":
       return named && status?.services?.find(({ name }) => name === named)?.state === "crashed"
@@ -245,7 +242,7 @@ export function problemStep(
             `read why the service ${named} on ${host} keeps exiting`,
             onHost(context, "logs", "--service", named),
           )
-        : mendStep(context, `install and start the service ${named ?? ""} on ${names}`);
+        : withRun(context, change(`install and start the service ${named ?? ""} on ${names}`));
     case "result-refused":
       return change(
         `fetch the model that is still on ${host}; this drains the host`,
@@ -256,11 +253,10 @@ export function problemStep(
       return optional(logs(`${REMEDIES[kind]}; to read the log of ${host}`));
     case "job-starts-fail": {
       const starts = context.observation.facts.get(host)?.paths?.activity?.jobStarts;
-      return afterDeploy(
-        logs(`read why jobs do not start on ${host}`),
-        context,
-        starts?.failingSeconds ?? 0,
-      );
+      const step = logs(`read why jobs do not start on ${host}`);
+      return worksElsewhere(host, context)
+        ? step
+        : afterDeploy(step, context, starts?.failingSeconds ?? 0);
     }
     case "jobs-fail": {
       const or = [{ advice: "keep jobs away from it", command: onHost(context, "drain") }];
@@ -271,10 +267,32 @@ export function problemStep(
     }
     case "copy-fails":
     case "standby-stale":
-    case "standby-behind":
-      return byHand(
-        `remove the cause of the error on ${names}; ${REMEDIES[kind]}. This shows more`,
-        status?.selfManaged ? onFleet(context, "status", "--full") : onHost(context, "logs"),
+    case "standby-behind": {
+      const failure = copyFailures(status?.copies ?? { rules: [] }).find(
+        ({ text }) => text === problem.text,
       );
+      const source = failure?.isAtSource ? failure.source : "";
+      return byHand(
+        `remove the cause of the error on ${source || names}; ${REMEDIES[kind]}. This shows more`,
+        status?.selfManaged || source
+          ? onFleet(context, "status", "--full")
+          : onHost(context, "logs"),
+      );
+    }
   }
+}
+
+/** Returns whether another worker starts jobs on the host's code, which is then not at fault. */
+function worksElsewhere(host: string, context: StepContext): boolean {
+  const [{ status, facts }, deploys] = [context.observation, codeIn(context)?.deploys];
+  return status.hosts.some(({ host: other, voter, pendingSwitch }) => {
+    const { failedInARow = 0, servedAgeSeconds } =
+      facts.get(other)?.paths?.activity?.jobStarts ?? {};
+    const hasStarted = trains(context, other) || isSinceStart(servedAgeSeconds, facts.get(other));
+    const isAlike = deploys?.fleet.isSameCode(
+      deploys.releaseOn(host).commit,
+      deploys.releaseOn(other).commit,
+    );
+    return !voter && hasStarted && failedInARow === 0 && isAlike && !pendingSwitch;
+  });
 }

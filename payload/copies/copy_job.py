@@ -127,7 +127,7 @@ class Job:
         still_relevant = {WHOLE_SOURCE, *self.behind} if listing.problems else set(self.behind)
         self.failures = {path: one for path, one in self.failures.items() if path in still_relevant}
         if listing.problems:
-            self.record_failure(WHOLE_SOURCE, CopyError("error", "; ".join(listing.problems)))
+            self.record_failure(WHOLE_SOURCE, CopyError("unlisted", "; ".join(listing.problems)))
         return lacking
 
     def _is_paced(self, entry: Entry) -> bool:

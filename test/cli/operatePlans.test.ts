@@ -3,7 +3,7 @@
 import { type ReleaseMove } from "../../cli/control/rollbackPlan";
 import { runWaves, type WaveOptions } from "../../cli/control/waves";
 import { adviceOnSettings } from "../../cli/operate/pinAdvice";
-import { waitForJobs } from "../../cli/operate/waitForJobs";
+import { waitForJobs } from "../../cli/control/waitForJobs";
 import { withReleases } from "../../cli/status/history";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";

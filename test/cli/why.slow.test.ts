@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { type Explanation } from "../../cli/health/explain";
 import { type FleetStatus } from "../../cli/health/fleetStatus";
-import { type RankedStep } from "../../cli/why/stepContext";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type Facts } from "../../components/host/facts";
 import { type WorkFact } from "../../components/host/facts/work";
 import { makeKeys, pinOf } from "../components/ssh/sshServer";
@@ -29,7 +29,7 @@ const flat = (text: string): string => text.replace(/\s+/g, " ");
 /** Also checks that the next command is one that `fleet` accepts. */
 async function why(...args: string[]) {
   const { code, stdout } = await fleet("why", "--json", ...args);
-  const told = JSON.parse(stdout) as Explanation & { next: RankedStep };
+  const told = JSON.parse(stdout) as Explanation & { next: NextStep & { command: string } };
   const words = told.next.command.replace(/^.*npx /, "").match(/'[^']*'|\S+/g) ?? [];
   expect(mistakeIn({ words, isWhole: true })).toBeUndefined();
   return { code, ...told };

@@ -5,8 +5,9 @@ import { flagOf, WAIT_FOR_JOBS } from "../../fleet/common/overrides";
 import { condition } from "../../fleet/conditions/catalogue";
 import { type Notice, notice, withAdvice } from "../../fleet/conditions/notice";
 import { EVALUATES, TRAINS } from "../../fleet/conditions/rolloutHolds";
-import { change, look, type RunStep, TOPICS } from "../../fleet/conditions/step";
+import { change, look, TOPICS } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
+import { type NextStep } from "../../fleet/next/nextStep";
 import { type Facts } from "../../host/facts";
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { type PendingSwitch, targetOf } from "../../host/facts/pending";
@@ -96,7 +97,7 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
 }
 
 /** The run that waits also updates the hosts that wait for these, such as voters that lack a canary. */
-const waitStep = (names: readonly string[], limit: readonly string[]): RunStep => ({
+const waitStep = (names: readonly string[], limit: readonly string[]): NextStep => ({
   ...change(
     `Wait for the ${names.length === 1 ? "job" : "jobs"} on ${hostList(names, SHOWN_HOSTS)} to end, and then finish the update. This can take hours, and keeps the stack locked`,
     { limit, variables: [WAIT_FOR_JOBS] },
@@ -106,7 +107,7 @@ const waitStep = (names: readonly string[], limit: readonly string[]): RunStep =
   covers: { codes: [TRAINS.code, EVALUATES.code] },
 });
 
-function overdueStep({ overdue: [host = ""] }: BusyHosts, stack: string): RunStep {
+function overdueStep({ overdue: [host = ""] }: BusyHosts, stack: string): NextStep {
   const advice = `See whether the long job on ${host} still uses the GPU`;
   const command = commandLine({ stack }, "why", host);
   return { ...look(advice, command), urgency: "code", topic: TOPICS.hangingJob };

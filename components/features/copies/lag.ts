@@ -31,6 +31,8 @@ interface CopyFailure extends Pick<
 > {
   /** Retrying has not resolved it, or cannot. */
   readonly fails: boolean;
+  /** The cause is on the host that has the files. */
+  readonly isAtSource: boolean;
   readonly text: string;
 }
 
@@ -40,6 +42,7 @@ export function copyFailures({ rules }: Pick<CopiesFact, "rules">): CopyFailure[
       source,
       kind,
       fails: persists || PERMANENT_KINDS.includes(kind),
+      isAtSource: kind === "unlisted" || kind === "damaged",
       text: `copy ${name}${source === "" ? "" : ` from ${source}`}, for ${describeAge(seconds)}: ${error}`,
     })),
   );

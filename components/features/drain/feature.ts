@@ -5,8 +5,8 @@ import { type Host } from "../../../hosts/checkedInventory";
 import { aiServicePathOf } from "../../../hosts/plan/paths";
 import { shellWord } from "../../../hosts/shellWord";
 import { type Notice } from "../../fleet/conditions/notice";
-import { type RunStep } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
+import { type NextStep } from "../../fleet/next/nextStep";
 import { stackName } from "../../fleet/resources/stackRun";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { type Task } from "../../fleet/run/task";
@@ -54,7 +54,7 @@ function retirementWarning(name: string, data: UniqueData): string {
   return `${name} is retired, and ${summarizeData(data)}.${examples} Its data stays on its disk: copy it before you give the machine back.`;
 }
 
-const collectingStep = (name: string): RunStep => ({
+const collectingStep = (name: string): NextStep => ({
   advice: `Before up, copy the games and models of ${name} to the leader`,
   command: commandLine({ stack: stackName() }, "drain", name, "--collect"),
   effect: "changes",

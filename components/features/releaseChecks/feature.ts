@@ -10,7 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { factsOf } from "../../fleet/conditions/commandDecision";
 import { type Notice, notice } from "../../fleet/conditions/notice";
-import { type RunStep } from "../../fleet/conditions/step";
+import { type NextStep } from "../../fleet/next/nextStep";
 import { runProgress } from "../../fleet/resources/progress";
 import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isActivated, restarts, type Task, type TaskResult } from "../../fleet/run/task";
@@ -49,7 +49,7 @@ const FEW_ASKERS = 16;
 
 export const releaseChecksFeature: Feature = (start) => {
   let notices: Notice[] = [];
-  let steps: RunStep[] = [];
+  let steps: NextStep[] = [];
   return Promise.resolve({
     finish: async (end) => {
       const checked = await check(start, end);

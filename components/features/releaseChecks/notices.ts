@@ -10,14 +10,8 @@ import {
   RELEASE_FAILED_BEFORE,
 } from "../../fleet/conditions/rolloutHolds";
 import { NO_SINGLE_LEADER } from "../../fleet/conditions/run";
-import {
-  ALL_HOSTS,
-  change,
-  fixThenUp,
-  look,
-  type RunStep,
-  TOPICS,
-} from "../../fleet/conditions/step";
+import { ALL_HOSTS, change, fixThenUp, look, TOPICS } from "../../fleet/conditions/step";
+import { type NextStep } from "../../fleet/next/nextStep";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { type Facts } from "../../host/facts";
 import { type Deploy, forFlag, isCommitId } from "../../host/facts/deploys";
@@ -46,7 +40,10 @@ export function errorNotices(errors: ReadonlyMap<string, readonly NewError[]>): 
 }
 
 /** Returns the notices for a host's verdict. Only a canary's has any. */
-export function canaryNotices(host: string, { notShown = {}, endedTraining }: Verdict): Notice[] {
+export function canaryNotices(
+  host: string,
+  { notShown = {}, endedTraining, staysUntried }: Verdict,
+): Notice[] {
   const { following, ...requests } = notShown;
   const gaps = groupBy(
     Object.entries(requests),
@@ -57,6 +54,9 @@ export function canaryNotices(host: string, { notShown = {}, endedTraining }: Ve
   const ended = `${host} had begun a training with the new release (${endedTraining}), which going back has ended. The leader keeps its claim until that expires; POST /work/cancel there frees it`;
   return [
     ...gaps.map((gap) => remark(`inconclusive: the canary ${host} has not shown ${gap}`)),
+    ...(staysUntried
+      ? [remark(`${host} was down, and keeps the new code; a working host still has to try that`)]
+      : []),
     ...(endedTraining === undefined ? [] : [remark(ended)]),
   ];
 }
@@ -85,7 +85,7 @@ export function rejectionNotice({ commit, hosts = [], checks = [] }: CodeVerdict
 export function rejectionStep(
   { commit, hosts = [] }: CodeVerdict,
   canaries: readonly string[],
-): RunStep {
+): NextStep {
   const where = hostList(hosts, 3);
   const advice =
     commit === null

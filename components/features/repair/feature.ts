@@ -8,8 +8,8 @@
 
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
-import { type RunStep } from "../../fleet/conditions/step";
 import { isSameList } from "../../fleet/membership/lease";
+import { type NextStep } from "../../fleet/next/nextStep";
 import {
   engineCommand,
   failRun,
@@ -155,7 +155,7 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   const stackFile = stackFileDigest();
   const records = config.probe ? recordsOf(start) : undefined;
   let repair = repairStateIn(config.scope.lastOutputs);
-  let steps: RunStep[] = [];
+  let steps: NextStep[] = [];
   return {
     async finish(end) {
       const rollbacks = [

@@ -5,8 +5,9 @@
  * Rules: components/features/repair/README.md
  */
 
-import { ALL_HOSTS, change, type RunStep, TOPICS } from "../../fleet/conditions/step";
+import { ALL_HOSTS, change, TOPICS } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
+import { type NextStep } from "../../fleet/next/nextStep";
 import { type RepairRecords } from "./records";
 import { isSinceLastUp } from "./refusal";
 import { type Confirmation } from "./state";
@@ -21,7 +22,7 @@ export function suspensionSteps(
   rollbacks: readonly string[],
   pause: RepairRecords["pause"],
   stack: string,
-): RunStep[] {
+): NextStep[] {
   const isUnconfirmed = !confirmed || rollbacks.some((at) => isSinceLastUp(at, confirmed));
   const until = "Automatic repair and failover are suspended until a run on all hosts";
   const resume = commandLine({ stack }, "repair", "--resume");

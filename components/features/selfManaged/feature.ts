@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hasFolder, hostsWithFolder } from "../../../hosts/plan/selfManaged";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { splitPatterns } from "../../fleet/common/limit";
+import { splitPatterns, matchesLimit } from "../../fleet/common/limit";
 import { INSTALLED_VARIABLE } from "../../fleet/common/overrides";
 import { type Member } from "../../fleet/conditions/member";
 import { type Notice, notice } from "../../fleet/conditions/notice";
@@ -81,11 +81,15 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
     },
     finish(end) {
       const isUntried = awaitsCanary(end, config.source?.commit ?? null, pulumi.runtime.isDryRun());
+      const isTrial = [...end.tasks.keys()].some(
+        (name) => !matchesLimit(name, config.limit) && end.codeVerdicts?.getsNewCode(name),
+      );
       const context = {
         stack: stackName(),
         leader: plan.coordinator,
         isForwarded: paths !== null,
         isUntried,
+        trialLimit: isTrial ? config.limit : [],
       };
       outdated = [...members].flatMap(([name, member]) => memberNotices(name, member, context));
       return Promise.resolve();

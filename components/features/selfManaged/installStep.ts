@@ -1,10 +1,12 @@
 /** Decides what a run asks the team to do about a self-managed node that does not run its folder. Pure. */
 
+import { matchesLimit } from "../../fleet/common/limit";
 import { flagOf, INSTALLED_VARIABLE } from "../../fleet/common/overrides";
 import { type Member } from "../../fleet/conditions/member";
 import { type Notice, notice } from "../../fleet/conditions/notice";
-import { byHand, change, type RunStep, TOPICS } from "../../fleet/conditions/step";
+import { byHand, change, TOPICS } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
+import { type NextStep } from "../../fleet/next/nextStep";
 import { type RunEnd } from "../../fleet/run/hooks";
 import { MEMBER_OUTDATED } from "./member";
 
@@ -15,6 +17,8 @@ export interface InstallContext {
   readonly isForwarded: boolean;
   /** A canary has yet to pass the code in the folders. */
   readonly isUntried: boolean;
+  /** The limit of a run that has left hosts on other code. @default none */
+  readonly trialLimit?: readonly string[];
 }
 
 /**
@@ -43,8 +47,13 @@ export function awaitsCanary(
 export function memberNotices(name: string, member: Member, context: InstallContext): Notice[] {
   const { advice, lag } = member;
   if (advice === undefined || !lag) return [];
-  if (lag.need === "update" && context.isUntried) {
-    const reason = `${name} keeps its release until a canary has passed the new code`;
+  // The code of a limited run may be a trial, which the leader is not meant to get.
+  if (
+    lag.need === "update" &&
+    (context.isUntried || !matchesLimit(name, context.trialLimit ?? []))
+  ) {
+    const until = context.isUntried ? "a canary has passed the new code" : "a run includes it";
+    const reason = `${name} keeps its release until ${until}`;
     return [{ ...notice(MEMBER_OUTDATED, reason), step: null }];
   }
   const step =
@@ -58,7 +67,7 @@ function installStep(
   name: string,
   { needsPassword, lag }: Member,
   { stack, leader, isForwarded }: InstallContext,
-): RunStep {
+): NextStep {
   const host = name === leader ? `the leader ${name}` : name;
   const start = lag?.isUnmade ? "Once this plan is applied, install" : "Install";
   const confirm = commandLine({ stack }, "up", flagOf(INSTALLED_VARIABLE), name);

@@ -84,7 +84,9 @@ export function judgeMember(input: MemberInput): Member {
       kind: sighting.state === "up" ? "member" : "unreachable",
       detail: SIGHTING_TEXT[sighting.state],
       ...(sighting.state === "up" && { summary: HEARD }),
-      ...(sighting.state === "silent" && { remedy: "Start the daemon again on" }),
+      ...(sighting.state !== "up" && {
+        fault: input.needsPassword ? "stopped" : "stopped-at-owner",
+      }),
       notes: memberWarnings(sighting),
     },
     ...(isOutdated ? asking(`the folder of ${name} is out of date`, "update") : doubt),

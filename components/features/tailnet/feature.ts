@@ -193,7 +193,9 @@ function sshHostsOf(
 /** Returns whether the host's daemon runs, and nothing listens on the port that it is to have. */
 function movesPort({ activate: { spec }, facts }: Task): boolean {
   if (spec.state !== "present" || facts?.service?.state !== "running") return false;
-  return !facts.listening.some(({ port }) => port === spec.health.port);
+  // A daemon that keeps crashing runs for a moment, and listens nowhere.
+  const ports = facts.listening.map(({ port }) => port);
+  return ports.length > 0 && !ports.includes(spec.health.port);
 }
 
 /** Returns each host's device. A join's result is preferred, because it is newer than the probe's facts. */

@@ -5,7 +5,8 @@ import { type Facts } from "../../host/facts";
 import { findStorageProblem } from "../../host/facts/storage";
 import { type ProbeResult } from "../../host/probe/types";
 import { groupBy } from "../../shared/groupBy";
-import { hold, type Waiting, withRemedy } from "./hold";
+import { hold, type Waiting } from "./hold";
+import { faultOf } from "./hostStep";
 import { HOST_KEY_CHANGED, LIMITED, OTHER_FLEET, PROBE_OFF, UNREACHABLE, UNTRUSTED } from "./probe";
 
 export type CommandDecision =
@@ -55,24 +56,15 @@ function whyUnusable(probe: ProbeResult): Waiting | undefined {
       if (probe.hasOtherOwner) return hold(OTHER_FLEET, probe.reason);
       // If there are facts, work can begin: `prepare` installs what is missing, such as Python.
       if (factsOf(probe)) return undefined;
-      return withRemedy(
-        hold(UNREACHABLE, `degraded: ${probe.reason}`),
-        "Remove the obstacle that is named above on",
-      );
+      return { ...hold(UNREACHABLE, `degraded: ${probe.reason}`), fault: "degraded" };
     case "slow":
-      return withRemedy(
-        hold(UNREACHABLE, `slow: ${probe.reason}`),
-        "Check the load and the disks of",
-      );
+      return { ...hold(UNREACHABLE, `slow: ${probe.reason}`), fault: "slow" };
     case "untrusted":
       return hold(UNTRUSTED, `untrusted: ${probe.reason}`);
     case "unreachable": {
       if (probe.isAssumed) return hold(PROBE_OFF, probe.reason);
       const entry = probe.kind === "host-key-changed" ? HOST_KEY_CHANGED : UNREACHABLE;
-      const held = hold(entry, `unreachable: ${probe.reason}`);
-      return probe.kind === "login-refused"
-        ? withRemedy(held, "Check that your SSH key and user may log in to")
-        : held;
+      return { ...hold(entry, `unreachable: ${probe.reason}`), fault: faultOf(probe) };
     }
   }
 }

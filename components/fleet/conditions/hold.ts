@@ -16,7 +16,7 @@ export interface Hold extends Condition {
 }
 
 /** A command with this decision makes no connection, and the next run retries it. */
-export interface Waiting extends Pick<Hold, "code" | "scope" | "prevails">, Pick<Reason, "remedy"> {
+export interface Waiting extends Pick<Hold, "code" | "scope" | "prevails">, Pick<Reason, "fault"> {
   readonly kind: "waiting";
   readonly cause: WaitingCause;
   readonly why: string;
@@ -44,12 +44,10 @@ export const withLine = (decision: Waiting, line: string): Waiting => ({
   line,
 });
 
-export const withRemedy = (decision: Waiting, remedy: string): Waiting => ({ ...decision, remedy });
-
 /** Returns the reasons of these decisions, each once. */
 export function reasonsOf(...decisions: readonly Waiting[]): Reason[] {
-  const all = decisions.flatMap(({ code, why, line, remedy, also = [] }) => [
-    { code, detail: why, ...(line && { line }), ...(remedy && { remedy }) },
+  const all = decisions.flatMap(({ code, why, line, fault, also = [] }) => [
+    { code, detail: why, ...(line && { line }), ...(fault && { fault }) },
     ...also,
   ]);
   return [...new Map(all.map((reason) => [reason.detail, reason])).values()];

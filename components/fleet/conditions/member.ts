@@ -14,7 +14,7 @@ export interface Member {
    * run.
    */
   readonly isCurrent: boolean;
-  readonly outcome: Pick<Outcome, "kind" | "detail" | "summary" | "remedy" | "notes">;
+  readonly outcome: Pick<Outcome, "kind" | "detail" | "summary" | "fault" | "notes">;
   /** What the team has to do; undefined if nothing. */
   readonly advice: string | undefined;
   /** Has the parts of that advice, from which its step is made. */

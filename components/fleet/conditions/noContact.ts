@@ -1,10 +1,11 @@
 /** Recognizes that this machine reaches no host, and so knows nothing about the fleet. Pure. */
 
 import { type ProbeResult } from "../../host/probe/types";
+import { type NextStep } from "../next/nextStep";
 import { type NoContact } from "../state/recapWords";
 import { type Condition, condition } from "./catalogue";
 import { UNREACHABLE } from "./probe";
-import { fixThenUp, type RunStep } from "./step";
+import { fixThenUp } from "./step";
 
 export type { NoContact };
 
@@ -29,7 +30,7 @@ export const describeNoContact = (kind: NoContact): string =>
   `${NO_CONTACT[kind].reason}, so ${NO_CONTACT[kind].remedy}`;
 
 /** Returns the one step for all the hosts that this machine cannot reach. */
-export const noContactStep = (kind: NoContact): RunStep => ({
+export const noContactStep = (kind: NoContact): NextStep => ({
   ...fixThenUp(describeNoContact(kind)),
   urgency: "fleet",
   covers: { codes: [UNREACHABLE.code] },

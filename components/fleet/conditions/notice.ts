@@ -1,6 +1,6 @@
 import { type Note } from "../../host/notes/note";
+import { type NextStep } from "../next/nextStep";
 import { type Condition } from "./catalogue";
-import { type RunStep } from "./step";
 
 export type Light = "green" | "yellow" | "red";
 
@@ -31,20 +31,17 @@ export function notice(
  * Appends advice to a notice's reason, for the JSON and the chat. Screens leave it out, because they end with the step.
  * @param step @default the step of its condition
  */
-export const withAdvice = (given: Notice, advice: string, step?: RunStep | null): Notice => ({
+export const withAdvice = (given: Notice, advice: string, step?: NextStep | null): Notice => ({
   ...given,
   reason: given.reason + advice,
   short: given.reason,
   step,
 });
 
-/**
- * Returns the notice for a step that says how the run goes on.
- * @param text is the step's advice for `recap.next`
- */
-export const nextNotice = (step: RunStep, text = `${step.advice}:`): Notice => ({
+/** Returns the notice for a step that says how the run goes on. */
+export const nextNotice = (step: NextStep): Notice => ({
   light: "green",
-  reason: text,
+  reason: step.advice,
   isNext: true,
   step: { urgency: "code", isDecisive: true, isAlwaysShown: true, ...step },
 });
@@ -54,7 +51,7 @@ interface ForRecap extends Omit<Note, "text"> {
   /** The text that is printed. */
   readonly reason: string;
   /** Says what to do about it; null if nothing. @default the step of its condition, and none if it is green */
-  readonly step?: RunStep | null;
+  readonly step?: NextStep | null;
   /** The notice only describes its step. It goes into `recap.next`, and is not printed as a note. */
   readonly isNext?: true;
   /** Says whether a background notice is old, and so left out. @default true if the last `up` had the same text */

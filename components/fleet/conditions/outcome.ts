@@ -1,11 +1,27 @@
 /** Describes how each host ended, in one shape for the report, the outputs and the policy. */
 
+import { type KeyFault } from "../../ssh/failure";
 import { type Debt } from "../state/hosts";
 import { type OutcomeKind } from "../state/recapWords";
 
 export type { OutcomeKind };
 
 export type { Debt };
+
+/** Says why a host cannot be used, or its daemon is down. `hostStep` has the step for each. */
+export type HostFault =
+  | KeyFault
+  | "unreachable"
+  | "stalled"
+  | "login-refused"
+  | "host-key-changed"
+  | "untrusted"
+  | "slow"
+  | "degraded"
+  | "stopped"
+  /** Its daemon is stopped, and only its owner can log in. */
+  | "stopped-at-owner"
+  | "crashed";
 
 /** Says why a host is not as wanted. */
 export interface Reason {
@@ -14,8 +30,8 @@ export interface Reason {
   readonly detail: string;
   /** The end of `detail`, if that is a line to be pasted. */
   readonly line?: string;
-  /** Begins the advice for this case, which the hosts' names end. @default that of its condition */
-  readonly remedy?: string;
+  /** Chooses the step for a host that cannot be used. @default `unreachable` */
+  readonly fault?: HostFault;
 }
 
 export interface Outcome extends Partial<Reason> {

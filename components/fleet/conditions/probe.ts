@@ -2,6 +2,7 @@
 
 import { CLAIM_HOSTS } from "../common/overrides";
 import { condition } from "./catalogue";
+import { hostStep } from "./hostStep";
 import { fixThenUp, change, byHand, ALL_HOSTS } from "./step";
 
 export const UNREACHABLE = condition({
@@ -14,22 +15,12 @@ export const UNREACHABLE = condition({
   text: "The SSH login or the probe failed, or no peer hears a self-managed node.",
   remedy:
     "run up when the host is back; if the machine is gone, delete its entry, even a retired one",
-  step: ({ hosts: [first = ""], names, leader, remedy, command }) => {
-    if (remedy) {
-      const why = { advice: `see what is wrong with ${first}`, command: command("why", first) };
-      return { ...fixThenUp(`${remedy} ${names}`), or: [why] };
-    }
-    const advice = `Check the power and the network of ${names}, and reboot if need be`;
-    const why = { advice: `find out why ${first} does not answer`, command: command("why", first) };
-    const ifGone =
-      first === leader
-        ? {
-            advice: "if that machine is lost, see which host can take the lead",
-            command: command("leader"),
-          }
-        : { advice: "if a machine is gone for good, delete its entry from the inventory" };
-    return { ...fixThenUp(advice), or: [why, ifGone] };
-  },
+  step: ({ fault = "unreachable", ...subject }) => [
+    hostStep(fault, subject),
+    ...(fault === "stopped" || fault === "stopped-at-owner"
+      ? []
+      : [change(`Afterwards, finish this run on ${subject.names}`, {}, "later")]),
+  ],
 });
 
 export const UNTRUSTED = condition({
@@ -39,11 +30,7 @@ export const UNTRUSTED = condition({
   cause: "untrusted",
   text: "The host's SSH key is not recorded.",
   remedy: "run fleet trust HOST",
-  step: ({ hosts, names, command }) =>
-    change(
-      `Record the SSH key of ${names}`,
-      command("trust", ...(hosts.length > 1 ? ["--all"] : hosts)),
-    ),
+  step: (subject) => hostStep("untrusted", subject),
 });
 
 export const HOST_KEY_CHANGED = condition({
@@ -53,12 +40,7 @@ export const HOST_KEY_CHANGED = condition({
   cause: "unreachable",
   text: "The host's SSH key has changed.",
   remedy: "find out why, and only then run fleet trust --replace HOST",
-  step: ({ hosts: [first = ""], command }) => ({
-    ...byHand(
-      `Find out why the SSH key of ${first} has changed. Only if the machine was set up anew, record its new key`,
-    ),
-    command: command("trust", "--replace", first),
-  }),
+  step: (subject) => hostStep("host-key-changed", subject),
 });
 
 export const OTHER_FLEET = condition({

@@ -1,41 +1,8 @@
-/** Defines the steps that conditions and notices ask for at the end of a run. Pure. */
+/** Has the helpers that make every command's steps, and the rules by which a run's conditions choose theirs. Pure. */
 
 import { type CommandName } from "../next/commandLine";
-import { type Action, type NextStep } from "../next/nextStep";
-import { type Outcome } from "./outcome";
-
-/** Describes a further `up`. It is no finished command, because users of `fleet`, of Pulumi and of a lab each type another. */
-export interface FurtherRun {
-  /** The patterns of its hosts, or none for all. @default the hosts that this run has left unfinished */
-  readonly limit?: readonly string[];
-  /** The overrides that the step proposes, such as `P2P_WAIT_FOR_JOBS`. @default none */
-  readonly variables?: readonly string[];
-}
-
-export interface RunAction extends Action {
-  /** Stands in place of `command`. */
-  readonly up?: FurtherRun;
-  /** The advice is to be followed first, and does not mention `up`. */
-  readonly isRunAfterwards?: true;
-}
-
-export interface RunStep
-  extends
-    RunAction,
-    Pick<NextStep, "effect">,
-    Partial<Pick<NextStep, "urgency" | "isAlwaysShown">> {
-  readonly or?: readonly RunAction[];
-  /** The hosts that it is about, if no outcome names them. @default none */
-  readonly hosts?: readonly string[];
-  /** Lets a command that has a better step of its own recognize this one. @default the code of its condition */
-  readonly topic?: string;
-  /** It says how the run has to go on, as in a takeover or after bad code. No other step then repeats the run. */
-  readonly isDecisive?: true;
-  /** Its condition usually follows from another host's trouble, so it gives way to any step about that. */
-  readonly isConsequence?: true;
-  /** These conditions and hosts need no step of their own beside this one. */
-  readonly covers?: { readonly codes?: readonly string[]; readonly hosts?: readonly string[] };
-}
+import { type NextStep, type FurtherRun, type Urgency } from "../next/nextStep";
+import { type HostFault, type Outcome } from "./outcome";
 
 /** Has the topics of the steps that belong to no single condition. */
 export const TOPICS = {
@@ -48,6 +15,12 @@ export const TOPICS = {
   takeover: "takeover",
 } as const;
 
+export interface Successor {
+  readonly name: string;
+  /** It is the standby, and so has a copy of the leader's data. */
+  readonly hasCopy: boolean;
+}
+
 /** Says what a condition's step is about. */
 export interface StepSubject {
   /** The hosts whose outcome has the condition. A notice about the fleet has none. */
@@ -56,8 +29,12 @@ export interface StepSubject {
   readonly names: string;
   /** The reason of the first of them, or of the notice. */
   readonly detail: string;
-  /** The remedy that their hold has given, if any. */
-  readonly remedy?: string | undefined;
+  /** Says why they cannot be used, if their hold knows that. */
+  readonly fault?: HostFault | undefined;
+  /** The provider of the first of them. */
+  readonly provider: string;
+  /** The host that could take the lead. */
+  readonly successor: Successor | undefined;
   /** The host that the inventory makes the leader. */
   readonly leader: string | null;
   /** All hosts of the run that have failed, are held, or could not be checked. */
@@ -67,29 +44,26 @@ export interface StepSubject {
   readonly command: (name: CommandName, ...words: string[]) => string;
 }
 
-/** Returns a condition's step, or undefined if it needs none in this run. */
-export type StepRule = (subject: StepSubject) => RunStep | undefined;
+/** Returns a condition's steps, or undefined if it needs none in this run. */
+export type StepRule = (subject: StepSubject) => NextStep | NextStep[] | undefined;
+
+const withEffect =
+  (effect: NextStep["effect"]) =>
+  (advice: string, how?: string | FurtherRun, urgency?: Urgency): NextStep => ({
+    effect,
+    advice,
+    ...(typeof how === "string" ? { command: how } : how && { up: how }),
+    ...(urgency && { urgency }),
+  });
+
+export const look = withEffect("looks");
+export const change = withEffect("changes");
+export const byHand = withEffect("manual");
 
 /** Returns a step that a person takes by hand, and that a further run has to follow. */
-export const fixThenUp = (advice: string, up: FurtherRun = {}): RunStep => ({
-  advice,
-  effect: "manual",
-  up,
+export const fixThenUp = (advice: string, up: FurtherRun = {}): NextStep => ({
+  ...byHand(advice, up),
   isRunAfterwards: true,
-});
-
-export const byHand = (advice: string): RunStep => ({ advice, effect: "manual" });
-
-export const look = (advice: string, command: string): RunStep => ({
-  advice,
-  effect: "looks",
-  command,
-});
-
-export const change = (advice: string, how: string | FurtherRun): RunStep => ({
-  advice,
-  effect: "changes",
-  ...(typeof how === "string" ? { command: how } : { up: how }),
 });
 
 /** Is the limit of a run on all hosts. */

@@ -10,6 +10,7 @@ import { THIS_VERSION, VERSION } from "../../shared/version";
 import { checkFleet, networkNotices } from "../checks/resources";
 import { hasOverrides } from "../common/overrides";
 import { NO_HOST } from "../common/partialRun";
+import { successorOf } from "../conditions/hostStep";
 import { NOBODY_ASKED, type NoContact } from "../conditions/noContact";
 import { type Notice, notice } from "../conditions/notice";
 import { debtsOf, type Outcome } from "../conditions/outcome";
@@ -112,12 +113,13 @@ export async function report(
       light === "green" && !isNext && !isOnlyForDestroy ? [reason] : [],
     ),
     shortForms: notesAndNotices,
-    next: notices.flatMap(({ reason: text, isNext, step }) =>
-      isNext && step?.command ? [{ text, command: step.command }] : [],
-    )[0],
     forSteps: {
       notices: [...allNotices, ...ofQuorum],
       others: features.steps(),
+      successor: successorOf(
+        plan.hosts,
+        new Map([...tasks].map(([name, { facts }]) => [name, facts])),
+      ),
       stack: stackName(),
       limit: config.limit.filter((pattern) => pattern !== NO_HOST),
     },

@@ -76,6 +76,8 @@ const ACCEPTED = {
   doctor: {},
   secrets: {},
   diff: {},
+  init: { hasOptionsLast: true },
+  pin: { hasOptionsLast: true },
 } satisfies Record<string, Accepted>;
 
 /** Names a command, for `sync` together with its provider. */

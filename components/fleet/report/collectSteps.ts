@@ -9,20 +9,21 @@ import { type Outcome, type OutcomeKind } from "../conditions/outcome";
 import {
   byHand,
   fixThenUp,
-  type RunAction,
-  type RunStep,
+  type StepRule,
   type StepSubject,
+  type Successor,
 } from "../conditions/step";
 import { commandLine } from "../next/commandLine";
-import { type Urgency } from "../next/nextStep";
+import { type Urgency, type NextStep, type Action } from "../next/nextStep";
 import { type StoredAction, type StoredStep } from "../state/recap";
 
 export interface StepSources {
   readonly outcomes: readonly Outcome[];
   readonly notices: readonly Notice[];
   /** Steps that belong to no notice. */
-  readonly others: readonly RunStep[];
+  readonly others: readonly NextStep[];
   readonly leader: string | null;
+  readonly successor?: Successor | undefined;
   readonly stack: string | undefined;
   /** The limit that has the hosts which the run has left unfinished. */
   readonly retry: string | null;
@@ -30,7 +31,7 @@ export interface StepSources {
   readonly limit: readonly string[];
 }
 
-interface Found extends RunStep {
+interface Found extends NextStep {
   readonly urgency: Urgency;
   readonly code: string | undefined;
   readonly hosts: readonly string[];
@@ -47,7 +48,7 @@ const IN_TROUBLE: readonly OutcomeKind[] = [
 
 export function collectSteps(sources: StepSources): StoredStep[] {
   const ofFleet = [
-    ...sources.notices.flatMap((notice) => stepOfNotice(notice, sources) ?? []),
+    ...sources.notices.flatMap((notice) => stepsOfNotice(notice, sources)),
     ...sources.others.map((step): Found => ({
       urgency: "later",
       hosts: [],
@@ -70,15 +71,15 @@ export function collectSteps(sources: StepSources): StoredStep[] {
     .map((step) => toStored(step, sources));
 }
 
-function stepOfNotice(notice: Notice, sources: StepSources): Found | undefined {
+function stepsOfNotice(notice: Notice, sources: StepSources): Found[] {
   const { light, code, reason, short } = notice;
   const isAsked = notice.step === undefined && light !== "green";
-  const step = isAsked ? stepOf(code, subjectOf([], short ?? reason, sources)) : notice.step;
-  if (!step) return undefined;
-  const found: Found = { urgency: light === "red" ? "fleet" : "later", hosts: [], ...step, code };
-  const isAboutLeader =
-    found.urgency === "host" && step.covers?.hosts?.includes(sources.leader ?? "");
-  return isAboutLeader ? { ...found, urgency: "leader" } : found;
+  const steps = isAsked ? stepOf(code, subjectOf([], short ?? reason, sources)) : notice.step;
+  return [steps ?? []].flat().map((step) => {
+    const { urgency = light === "red" ? "fleet" : "later", covers } = step;
+    const isAboutLeader = urgency === "host" && covers?.hosts?.includes(sources.leader ?? "");
+    return { hosts: [], ...step, code, urgency: isAboutLeader ? "leader" : urgency };
+  });
 }
 
 /** Returns one step for each condition, with all hosts that have it. A leader that does not answer gets its own. */
@@ -88,37 +89,35 @@ function stepsOfHosts(sources: StepSources, covered: readonly string[]): Found[]
   const reasons = outcomes
     .filter(({ host }) => !covered.includes(host) && !switching.includes(host))
     .sort((a, b) => (a.host < b.host ? -1 : 1))
-    .flatMap(({ host, kind, also = [], ...own }) =>
-      [own, ...also].map((reason) => ({ ...reason, host, kind })),
+    .flatMap(({ host, kind, provider, also = [], ...own }) =>
+      [own, ...also].map((reason) => ({ ...reason, host, kind, provider })),
     );
   return groupBy(
     reasons,
-    ({ host, kind, code, remedy }) =>
-      `${code} ${remedy} ${kind === "unreachable" && host === leader}`,
-    ([{ kind, code, detail, remedy }], alike): Found | [] => {
+    ({ host, kind, code, fault, provider }) =>
+      kind === "unreachable" ? `${code} ${fault} ${provider} ${host === leader}` : `${code}`,
+    ([{ kind, code, detail, fault = "unreachable", provider }], alike): Found[] => {
       const hosts = [...new Set(alike.map(({ host }) => host))];
       const reason = detail.replace(/^(held|deferred|unreachable|untrusted): /, "");
-      const step = stepOf(code, { ...subjectOf(hosts, reason, sources), remedy });
-      if (!step) return [];
-      const ofHosts = kind === "unreachable" && !remedy ? "absent" : "host";
-      const usual = step.isConsequence
-        ? "later"
-        : hosts.includes(leader ?? "")
-          ? "leader"
-          : ofHosts;
-      return { urgency: usual, ...step, code, hosts };
+      const ofHosts = kind === "unreachable" && fault === "unreachable" ? "absent" : "host";
+      const usual = hosts.includes(leader ?? "") ? "leader" : ofHosts;
+      return [stepOf(code, { ...subjectOf(hosts, reason, sources), fault, provider }) ?? []]
+        .flat()
+        .map((step) => ({ urgency: step.isConsequence ? "later" : usual, ...step, code, hosts }));
     },
   ).flat();
 }
 
 function subjectOf(hosts: readonly string[], detail: string, sources: StepSources): StepSubject {
-  const { leader, outcomes, stack } = sources;
+  const { leader, successor, outcomes, stack } = sources;
   const isLeader = hosts.length === 1 && hosts[0] === leader;
   return {
     hosts,
     names: `${isLeader ? "the leader " : ""}${hostList(hosts, SHOWN_HOSTS)}`,
     detail,
+    provider: "",
     leader,
+    successor,
     stack,
     inTrouble: outcomes.filter(({ kind }) => IN_TROUBLE.includes(kind)),
     command: (name, ...words) => commandLine({ stack }, name, ...words),
@@ -126,7 +125,7 @@ function subjectOf(hosts: readonly string[], detail: string, sources: StepSource
 }
 
 /** Applies the rule of a condition. Without one, its remedy is the step. */
-function stepOf(code: string | undefined, subject: StepSubject): RunStep | undefined {
+function stepOf(code: string | undefined, subject: StepSubject): ReturnType<StepRule> {
   const entry = catalogue().get(code ?? "");
   if (!entry) return undefined;
   if (entry.step) return entry.step(subject);
@@ -151,7 +150,7 @@ function toStored(step: Found, { stack, retry, limit }: StepSources): StoredStep
   const unfinished = splitPatterns(retry ?? "");
   const isRetried = retry !== null && hosts.some((host) => matchesLimit(host, unfinished));
   const usual = isRetried ? unfinished.filter((pattern) => pattern !== "*") : limit;
-  const stored = ({ advice, command, up, isRunAfterwards }: RunAction): StoredAction => ({
+  const stored = ({ advice, command, up, isRunAfterwards }: Action): StoredAction => ({
     advice: up && isRunAfterwards ? `${advice}. Then run` : advice,
     ...(command && { command }),
     ...(up && { up: { ...(stack && { stack }), ...up, limit: up.limit ?? usual } }),

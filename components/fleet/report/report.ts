@@ -26,7 +26,6 @@ export interface RecapInput extends Pick<
   | "leader"
   | "notices"
   | "shortForms"
-  | "next"
   | "forOperator"
   | "failedChecks"
   | "badCommit"
@@ -47,7 +46,9 @@ export interface RecapInput extends Pick<
   /** Hosts that another run cannot help. @default none */
   readonly selfManaged?: readonly string[];
   /** Has what the steps are made from, besides the outcomes. @default nothing */
-  readonly forSteps?: Partial<Pick<StepSources, "notices" | "others" | "stack" | "limit">>;
+  readonly forSteps?: Partial<
+    Pick<StepSources, "notices" | "others" | "stack" | "limit" | "successor">
+  >;
 }
 
 const ORDER: readonly OutcomeKind[] = [
@@ -92,6 +93,7 @@ export function makeRecap(input: RecapInput): Recap {
   );
   const retry = retryLimit(input);
   const steps = stepsFor(input, retry);
+  const next = input.forSteps?.notices?.find(({ isNext, step }) => isNext && step?.command)?.step;
   return {
     version: input.version,
     light,
@@ -105,7 +107,7 @@ export function makeRecap(input: RecapInput): Recap {
     notes: groupNotes(outcomes),
     notices,
     ...(shortForms.length > 0 && { shortForms }),
-    ...(input.next && { next: input.next }),
+    ...(next?.command && { next: { text: `${next.advice}:`, command: next.command } }),
     // A recap that has hosts to retry, but lacks this key, is that of an older version.
     ...((steps.length > 0 || retry !== null) && { steps }),
     ...(input.forOperator?.length ? { forOperator: input.forOperator } : {}),
@@ -119,12 +121,13 @@ export function makeRecap(input: RecapInput): Recap {
 }
 
 function stepsFor({ outcomes, leader, noContact, forSteps }: RecapInput, retry: string | null) {
-  const { notices = [], others = [], stack, limit = [] } = forSteps ?? {};
+  const { notices = [], others = [], stack, limit = [], successor } = forSteps ?? {};
   return collectSteps({
     outcomes,
     notices,
     others: noContact ? [noContactStep(noContact), ...others] : others,
     leader: leader?.planned ?? null,
+    successor,
     stack,
     retry,
     limit,

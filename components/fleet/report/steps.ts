@@ -18,11 +18,6 @@ export type Caller =
 
 export const PULUMI: Caller = { by: "pulumi" };
 
-export interface RecapStep extends NextStep {
-  /** Says what the step is about: the code of a condition, or one of `TOPICS`. */
-  readonly topic?: string | undefined;
-}
-
 export type Repetition = NonNullable<StoredAction["up"]>;
 
 /** A longer limit is not printed, but read from the stack's outputs. */
@@ -36,7 +31,7 @@ export function stepsOf(
   recap: RunRecap,
   caller: Caller = PULUMI,
   repeat = (up: Repetition): string => upCommand(up, recap, caller),
-): RecapStep[] {
+): NextStep[] {
   const typed = ({ advice, command, up }: StoredAction): Action => ({
     advice,
     command: up ? repeat(up) : command,
@@ -48,17 +43,12 @@ export function stepsOf(
   const stored = (recap.steps ?? olderSteps(recap, caller))
     .filter(({ topic }) => topic !== TOPICS.hangingJob || hanging.length === 0)
     .map((step) => withCanaryWait(step, recap, caller));
-  return [...hanging, ...stored].map((step) => {
-    const { effect, urgency, isAlwaysShown, topic, or } = step;
-    return {
-      ...typed(step),
-      effect,
-      urgency,
-      isAlwaysShown,
-      topic,
-      or: or?.filter(works).map(typed),
-    };
-  });
+  return [...hanging, ...stored].map((step) => ({
+    ...step,
+    ...typed(step),
+    up: undefined,
+    or: step.or?.filter(works).map(typed),
+  }));
 }
 
 /**

@@ -12,7 +12,7 @@ import { briefStageScript, packContent, type Phase, stageScript } from "../../ho
 import { allowsDowngrade, whyDowngrade } from "../../shared/version";
 import { matchesLimit } from "../common/limit";
 import { nonceOf, factsOf } from "../conditions/commandDecision";
-import { hold, withRemedy } from "../conditions/hold";
+import { hold } from "../conditions/hold";
 import { UNREACHABLE } from "../conditions/probe";
 import { holdTask } from "../run/holdTask";
 import { type Task } from "../run/task";
@@ -154,9 +154,7 @@ async function stage(
 }
 
 function postpone(task: Task, failure: string): Task {
-  const decision = withRemedy(
-    hold(UNREACHABLE, `unreachable: the agent could not be copied: ${failure}`),
-    "Check the connection, and free space if the disk is full, on",
-  );
+  const held = hold(UNREACHABLE, `unreachable: the agent could not be copied: ${failure}`);
+  const decision = { ...held, fault: "degraded" } as const;
   return { ...holdTask(task, decision), warnings: [...task.warnings, decision.why] };
 }

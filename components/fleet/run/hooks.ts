@@ -8,7 +8,7 @@ import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
 import { type Member } from "../conditions/member";
 import { type Notice } from "../conditions/notice";
-import { type RunStep } from "../conditions/step";
+import { type NextStep } from "../next/nextStep";
 import { type KnownAddresses } from "../state/nodes/routes";
 import { type FleetConfig } from "./fleetConfig";
 import { type GoalOptions } from "./goals";
@@ -102,7 +102,7 @@ export interface FeatureRun {
   finish?(end: RunEnd): Promise<void>;
   notices?(): readonly Notice[];
   /** Returns what the operator has to do although no notice says so. */
-  steps?(): readonly RunStep[];
+  steps?(): readonly NextStep[];
   /** Returns the addresses that hosts have besides those of the inventory. */
   addresses?(end: RunEnd): Partial<KnownAddresses>;
   /** Returns additional or changed stack outputs, including the state for the next run. */
@@ -206,7 +206,7 @@ export class Features {
     return this.runs.flatMap((run) => run.notices?.() ?? []);
   }
 
-  steps(): RunStep[] {
+  steps(): NextStep[] {
     return this.runs.flatMap((run) => run.steps?.() ?? []);
   }
 

@@ -1,7 +1,7 @@
 /** Defines the output `recap`. An optional key is omitted if it has nothing to say, and by older versions. */
 
 import * as z from "zod";
-import { type NextStep } from "../next/nextStep";
+import { type NextStep, type Urgency } from "../next/nextStep";
 import { number, type Stored, text, textOrNull, texts, word, trueOrAbsent } from "./fields";
 import { debt } from "./hosts";
 import {
@@ -51,7 +51,6 @@ const failedChecks = listOf({
 } satisfies Record<keyof FailedCheck, z.ZodType>);
 
 const nextStep = z.object({ text, command: text });
-export type RecapNext = Stored<typeof nextStep>;
 
 const action = z.object({
   advice: text,
@@ -65,7 +64,7 @@ export type StoredAction = Stored<typeof action>;
 
 const step = action.extend({
   effect: word<NextStep["effect"]>(),
-  urgency: word<NextStep["urgency"]>(),
+  urgency: word<Urgency>(),
   or: z.array(action).optional().describe("Other ways, of which at most one is taken instead."),
   isAlwaysShown: trueOrAbsent,
   topic: text.optional().describe("What the step is about; usually the code of a condition."),

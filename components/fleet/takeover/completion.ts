@@ -73,7 +73,7 @@ function pinStep({ plan }: RunStart, { tasks }: RunEnd, option: string): Notice 
     const advice = `pin the code that ${name} runs, so that you can deploy commits. ${effect}`;
     const command = `${set("repository", holdings.origin)} && ${set("commit", source.commit)}`;
     const step = { ...change(advice, command), urgency: "later", isDecisive: undefined } as const;
-    return nextNotice(step, `Last, ${advice}:`);
+    return nextNotice(step);
   }
   const reason = `npx fleet deploy needs your repository, and the commit that the hosts are to run: \`${set("repository", "URL")}\`, and \`${set("commit", "COMMIT")}\``;
   return { light: "green", reason };

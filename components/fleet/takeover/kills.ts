@@ -5,8 +5,9 @@ import { formerId } from "../../host/oldDaemon";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
 import { type Notice, notice, withAdvice } from "../conditions/notice";
-import { byHand, change, type RunStep } from "../conditions/step";
+import { byHand, change } from "../conditions/step";
 import { commandLine } from "../next/commandLine";
+import { type NextStep } from "../next/nextStep";
 import { isPlanned } from "../run/forecast";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
@@ -104,7 +105,12 @@ export function killNotices(
     return [notice(DAEMONS_KILLED, `while the leader has the whole inventory, ${kills}`)];
 
   /** Warns until the leader has restarted. In a preview that plans this restart, the notice is green. */
-  const untilRestart = (leader: Task, reason: string, advice: string, step?: RunStep): Notice[] => {
+  const untilRestart = (
+    leader: Task,
+    reason: string,
+    advice: string,
+    step?: NextStep,
+  ): Notice[] => {
     const result = restarts(leader) ? results.get(leader.name) : undefined;
     if (isActivated(result)) return [];
     if (isPlanned(result)) return [notice(DAEMONS_KILLED, reason + advice, "green")];

@@ -63,9 +63,14 @@ export function workProblems(view: WorkView, limits: WorkAlerts): Problem[] {
   ];
 }
 
-/** Returns whether a view of only some hosts may find this problem although the whole fleet does not have it. */
+/** Returns whether a view of only some hosts may misjudge this problem, or its cause. */
 export function dependsOnAllHosts({ kind }: Problem): boolean {
-  return ["nothing-completes", "training-files-stale", "promoted-models-stale"].includes(kind);
+  return [
+    "nothing-completes",
+    "training-files-stale",
+    "promoted-models-stale",
+    "job-starts-fail",
+  ].includes(kind);
 }
 
 type JobKind = keyof WorkFact["expected"];

@@ -9,7 +9,7 @@ export const NO_TRANSFERS = { access: "absent", rsync: false, inbox: false, guar
 const copyProblem = z.object({
   /** The node that is copied from; empty while no leader is known. */
   source: text(128),
-  /** `unreachable`, `leader`, `disk`, `quota`, `size`, `open`, `changing`, `damaged`, `emptied` or `error`. */
+  /** `unreachable`, `leader`, `disk`, `quota`, `size`, `open`, `changing`, `damaged`, `unlisted`, `emptied` or `error`. */
   kind: text(20),
   error: text(400),
   /** For how long it has lasted. */

@@ -5,14 +5,22 @@ import { shellWord } from "../../../../hosts/shellWord";
 import { trainingOf } from "../../../host/facts/jobs";
 import { hostList } from "../../../shared/hostList";
 import { matchesLimit } from "../../common/limit";
-import { CHOWN, INSTALLED_VARIABLE, withOverrides } from "../../common/overrides";
+import {
+  CHOWN,
+  END_JOBS,
+  INSTALLED_VARIABLE,
+  isSet,
+  WAIT_FOR_JOBS,
+  withOverrides,
+} from "../../common/overrides";
 import { PORT_TAKEN } from "../../conditions/hostHolds";
 import { type Notice, nextNotice } from "../../conditions/notice";
-import { change, type RunStep, TOPICS } from "../../conditions/step";
+import { change, TOPICS } from "../../conditions/step";
 import { awaitsTakeover } from "../../conditions/succession";
 import { outsideCallersWarning } from "../../network/outsideCallers";
+import { commandLine } from "../../next/commandLine";
+import { type NextStep } from "../../next/nextStep";
 import { overrideLimit } from "../../resources/partialRun";
-import { failureOf } from "../../run/commandResult";
 import { type RunEnd, type RunStart } from "../../run/hooks";
 import { isActivated, type Task } from "../../run/task";
 import { leads } from "../../voters/leadership";
@@ -22,14 +30,9 @@ import { isAtRisk, oldLeaderFirst, unprobedOldLeader } from "../kills";
 
 const SHOWN_HOSTS = 4;
 
-/**
- * Returns the notice of a takeover's step. Other hosts' troubles come before it, but not a host that does not answer.
- * @param opening begins the text of `recap.next`. Screens need none, because they number their steps.
- */
-function takeoverStep(opening: string, step: RunStep): Notice {
-  const text = `${opening} ${step.advice}:`.trim();
-  return nextNotice({ urgency: "host", topic: TOPICS.takeover, ...step }, text);
-}
+/** Returns the notice of a takeover's step. Other hosts' troubles come before it, but not a host that does not answer. */
+const takeoverStep = (step: NextStep): Notice =>
+  nextNotice({ urgency: "host", topic: TOPICS.takeover, ...step });
 
 /**
  * Returns the next step, or undefined if no takeover is under way.
@@ -49,27 +52,38 @@ export function nextStep(
   const old = left.filter(({ facts }) =>
     isFirstStage(config) ? (facts?.oldDaemon ?? facts?.competitors[0]) : awaitsTakeover(facts),
   );
-  const option = `--stack ${shellWord(stack)}`;
-  if (old.length > 0 && !config.takeover) return allowTakeover(tasks, option);
+  if (old.length > 0 && !config.takeover) return allowTakeover(tasks, stack);
   const danger = dangerOfOldLeader(tasks, start);
   const leader = danger && unprobedOldLeader(start, end);
-  if (danger && leader) return unprobedLeaderStep(start, leader, option, danger);
+  if (danger && leader) return unprobedLeaderStep(start, leader, stack, danger);
   const hasOurs = left.length < tasks.length || tasks.some(({ facts }) => facts?.release.good);
   const first = hasOurs ? undefined : firstWorker(old);
-  if (first) return takeOverFirstHost(first, old, start, end, stack);
-  if (old.length > 0) return takeOverTheRest(old, start, end, stack);
+  const leaders = first && isAtRisk(first) ? oldLeaderFirst(old) : [];
+  if (leaders.length > 0)
+    return takeOver(
+      "the leader, which would kill a worker's new daemon",
+      leaders,
+      start,
+      stack,
+      true,
+    );
+  if (first) return takeOver("one worker", [first], start, stack, true);
+  const names = old.map(({ name }) => name);
+  if (old.length > 0) return takeOver(hostList(names, SHOWN_HOSTS), old, start, stack);
   if (left.some(hasForeignFiles)) {
     const command = upCommand(start, left, stack);
-    return takeoverStep("", change("To give the daemons' files to their new users", command));
+    return takeoverStep(change("To give the daemons' files to their new users", command));
   }
-  return isFirstStage(config) && hasOurs ? turnOnForwarders(start, end, option, heard) : undefined;
+  return isFirstStage(config) && hasOurs ? turnOnForwarders(start, end, stack, heard) : undefined;
 }
 
-function allowTakeover(tasks: readonly Task[], option: string): Notice {
+function allowTakeover(tasks: readonly Task[], stack: string): Notice {
   const isNew = tasks.every(({ facts }) => !facts?.release.good);
-  const command = isNew ? "npx fleet init --takeover" : "pulumi config set p2p:takeover true";
-  const step = change("allow the takeover of the old daemons", `${command} ${option}`);
-  return takeoverStep("Next,", { ...step, covers: { codes: [PORT_TAKEN.code] } });
+  const command = isNew
+    ? commandLine({ stack }, "init", "--takeover")
+    : `pulumi config set p2p:takeover true --stack ${shellWord(stack)}`;
+  const step = change("allow the takeover of the old daemons", command);
+  return takeoverStep({ ...step, covers: { codes: [PORT_TAKEN.code] } });
 }
 
 /** Says why an old leader has to be replaced before other hosts, if it has to. */
@@ -78,52 +92,29 @@ function dangerOfOldLeader(tasks: readonly Task[], { config }: RunStart): string
   return config.paths ? "cannot reach a daemon behind a forwarder" : undefined;
 }
 
-function openingWords({ results }: RunEnd): string {
-  const hasFailed = [...results.values()].some(
-    ({ prepare, activate }) => failureOf(prepare) ?? failureOf(activate),
-  );
-  return hasFailed ? "Mend what has failed. Then" : "Next,";
-}
-
-function takeOverFirstHost(
-  worker: Task,
-  old: readonly Task[],
+/** Returns the step that takes these hosts over. If all of them train, a run that does not wait would change nothing. */
+function takeOver(
+  what: string,
+  hosts: readonly Task[],
   start: RunStart,
-  end: RunEnd,
   stack: string,
+  isLimited = false,
 ): Notice {
-  const leaders = isAtRisk(worker) ? oldLeaderFirst(old) : [];
-  const [what, hosts] =
-    leaders.length > 0
-      ? ["the leader, which would kill a worker's new daemon", leaders]
-      : ["one worker", [worker]];
-  return takeoverStep(
-    openingWords(end),
-    change(`take over ${what}${chownRemark(hosts)}`, upCommand(start, hosts, stack, true)),
-  );
-}
-
-function takeOverTheRest(
-  old: readonly Task[],
-  start: RunStart,
-  end: RunEnd,
-  stack: string,
-): Notice {
-  const names = old.map(({ name }) => name);
-  return takeoverStep(
-    openingWords(end),
-    change(
-      `take over ${hostList(names, SHOWN_HOSTS)}. A host that trains is left for a later run${chownRemark(old)}`,
-      upCommand(start, old, stack),
-    ),
-  );
+  const waits = !isSet(END_JOBS) && hosts.every(({ facts }) => trainingOf(facts).length > 0);
+  const jobs = waits
+    ? ". The run waits until the training has ended, which can take hours"
+    : isLimited
+      ? ""
+      : ". A host that trains is left for a later run";
+  const command = upCommand(start, hosts, stack, isLimited, waits);
+  return takeoverStep(change(`take over ${what}${jobs}${chownRemark(hosts)}`, command));
 }
 
 /** Returns the last step, and warns of the hosts that it would cut off. */
 function turnOnForwarders(
   start: RunStart,
   end: RunEnd,
-  option: string,
+  stack: string,
   heard: readonly HeardDaemon[],
 ): Notice {
   const kept = toKeep(heard);
@@ -138,31 +129,27 @@ function turnOnForwarders(
       : "";
   const callers = outsideCallersWarning(start.config.firewall, [...end.tasks.keys()]);
   const cutsOff = callers === undefined ? "" : ` In the next step, ${callers}.`;
-  const command = [...secondStageSettings(start), "npx fleet secrets", "npx fleet up"]
-    .map((command) => `${command} ${option}`)
-    .join(" && ");
+  const command = [
+    ...secondStageSettings(start).map((one) => `${one} --stack ${shellWord(stack)}`),
+    commandLine({ stack }, "secrets"),
+    commandLine({ stack }, "up"),
+  ].join(" && ");
   const advice = `No old daemon is left on the hosts that answer.${waits}${warning}${cutsOff} Next, turn on the forwarders and take the logins from the leader, which restarts every daemon`;
-  return takeoverStep("", change(advice, command));
+  return takeoverStep(change(advice, command));
 }
 
 /** Returns the step that replaces an old leader to which runs cannot log in. No other host changes in it. */
 function unprobedLeaderStep(
   { plan }: RunStart,
   name: string,
-  option: string,
+  stack: string,
   danger: string,
 ): Notice {
   const [host, word] = [plan.hosts.get(name), shellWord(name)];
-  const up = `npx fleet up ${option} --limit ${word}`;
-  const first = (how: string, effect: RunStep["effect"], command: string): Notice => {
+  const up = commandLine({ stack, limit: [name] }, "up");
+  const first = (how: string, effect: NextStep["effect"], command: string): Notice => {
     const advice = `take over the leader ${name}, whose old daemon ${danger}. ${how}`;
-    return takeoverStep("First,", {
-      advice,
-      effect,
-      command,
-      urgency: "leader",
-      covers: { hosts: [name] },
-    });
+    return takeoverStep({ advice, effect, command, urgency: "leader", covers: { hosts: [name] } });
   };
   if (host?.action !== "deploy" || !host.selfManaged)
     return first("Make sure that you can log in to it, and run", "manual", up);
@@ -173,12 +160,12 @@ function unprobedLeaderStep(
     ? first(
         "Its installer asks for the password of sudo",
         "changes",
-        `${makeFolder}npx fleet install ${word} ${option} && ${confirm}`,
+        `${makeFolder}${commandLine({ stack }, "install", name)} && ${confirm}`,
       )
     : first(
         `Run install.sh from its folder there, and confirm that with \`${confirm}\`. To get the folder`,
         "manual",
-        `${makeFolder}npx fleet outputs --host ${word} --format node ${option}`,
+        makeFolder + commandLine({ stack }, "outputs", "--host", name, "--format", "node"),
       );
 }
 
@@ -194,14 +181,15 @@ export function upCommand(
   hosts: readonly Task[],
   stack: string,
   isLimited = false,
+  waits = false,
 ): string {
   const names = hosts.map(({ name }) => name);
   const meant = overrideLimit(config.limit);
   const isWithinRun = isLimited
     ? names.every((name) => matchesLimit(name, meant))
     : meant.length === 0;
-  const limit = isLimited ? ` --limit ${shellWord(names.join())}` : "";
-  return withOverrides(`npx fleet up --stack ${shellWord(stack)}${limit}`, {
+  return withOverrides(commandLine({ stack, limit: isLimited ? names : [] }, "up"), {
+    ...(waits && { [WAIT_FOR_JOBS]: "true" }),
     ...(isWithinRun && process.env),
     ...(hosts.some(hasForeignFiles) && { [CHOWN]: "true" }),
   });

@@ -92,7 +92,7 @@ describe("from the leader", () => {
     fs.symlinkSync("../.env.local", l.path(MODEL));
     w.follow(MODELS);
     w.start();
-    expect((await w.problem("error")).error).toBe(`${MODEL} is a link that is not followed`);
+    expect((await w.problem("unlisted")).error).toBe(`${MODEL} is a link that is not followed`);
     w.follow(TRAINING);
     await w.gets("data/training/hex8_2p.npz", "samples");
     await w.rounds();

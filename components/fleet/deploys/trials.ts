@@ -1,0 +1,69 @@
+/**
+ * Finds the code that somebody else has brought to the hosts, and that this checkout does not pin. Pure.
+ * Example: the fleet runs A, and a colleague has deployed B with `--limit w3`. A step whose run would give A to w3 says
+ * that it ends this trial.
+ * Rules: components/fleet/deploys/README.md#the-pin
+ */
+
+import { type Deploy } from "../../host/facts/deploys";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
+import { type Deploys } from "./deploys";
+
+const SHOWN_HOSTS = 3;
+
+/** Returns the limited deploy that has given a host other code than the voters' and the pinned one. */
+export function trialOn(
+  deploys: Deploys,
+  name: string,
+  pin: string | undefined,
+): Deploy | undefined {
+  const [{ last, lastAskedAt }, view] = [deploys.fleet, deploys.on(name)];
+  const isOnVoter = last?.isTrial && view.isAffectedBy(deploys.releaseOn(name), last);
+  const own = deploys.keepsLaterDeploy(name, lastAskedAt)
+    ? deploys.laterDeployOn(name, lastAskedAt)
+    : isOnVoter
+      ? last
+      : undefined;
+  const isOther = (commit: string | null): boolean =>
+    !view.isSameCode(own?.to.commit ?? null, commit);
+  return isOther(deploys.ofMostVoters.commit) && isOther(pin ?? null) ? own : undefined;
+}
+
+/**
+ * Returns the sentence that ends a step's advice if its run would replace a trial, and otherwise an empty text.
+ * @param hosts those of the run; none for all
+ */
+export function endedTrials(
+  deploys: Deploys,
+  pin: string | undefined,
+  hosts: readonly string[] = [],
+): string {
+  const found = (hosts.length > 0 ? hosts : [...deploys.hostReports.hosts.keys()]).flatMap(
+    (name) => {
+      const commit = trialOn(deploys, name, pin)?.to.commit;
+      return commit ? { name, commit } : [];
+    },
+  );
+  const trials = groupBy(
+    found,
+    ({ commit }) => commit,
+    ([{ commit }], alike) =>
+      `the trial of commit ${commit.slice(0, 7)} on ${hostList(
+        alike.map(({ name }) => name),
+        SHOWN_HOSTS,
+      )}`,
+  );
+  return trials.length > 0 ? `. This ends ${trials.join(" and ")}` : "";
+}
+
+/** Returns whether the voters have the last deploy, and a later run has left another commit ready there. */
+export function hasWaitingCommit(deploys: Deploys): boolean {
+  const { fleet, hostReports } = deploys;
+  const deployed = fleet.lastOfVoters?.to.commit ?? null;
+  return hostReports
+    .agreed(({ prepared }, name) => [
+      !!prepared?.hasCommit && fleet.isSameCode(deploys.releaseOn(name).commit, deployed),
+    ])
+    .includes(true);
+}
