@@ -176,8 +176,8 @@ config:
     type: string
     default: ""
     description: >-
-      How forwarders authenticate each other. off: with p2p:fleetSecret; required: with a certificate for each
-      node; both: with either, during a migration (docs/security/identity.md).
+      Has no effect: forwarders always require certificates (docs/security/identity.md). With off or both, a
+      run stops and says what to do.
   paths:
     type: object
     default: {}

@@ -233,8 +233,8 @@ export interface Settings {
       readonly record?: Input<string>;
     }>;
   } | null>;
-  /** How forwarders authenticate each other. `off`: with `p2p:fleetSecret`; `required`: with a certificate for each node; `both`: with either, during a migration ([docs/security/identity.md](docs/security/identity.md)). */
-  readonly identity?: Input<"off" | "both" | "required">;
+  /** Has no effect: forwarders always require certificates ([docs/security/identity.md](docs/security/identity.md)). With `off` or `both`, a run stops and says what to do. */
+  readonly identity?: Input<"required" | "off" | "both">;
   /** Forwarders that fail over between the paths to each node: [docs/network/paths.md](docs/network/paths.md). */
   readonly paths?: Input<{
     /** `false` does without forwarders and certificates, as during a takeover. `auto` means `true`. */
@@ -278,7 +278,7 @@ export interface Settings {
         readonly enabled?: Input<boolean>;
         /** `own`: the forwarders of relay-capable hosts relay the traffic. `nats`, `redis`, `rabbitmq`: a broker of that kind does. */
         readonly kind?: Input<"own" | "nats" | "redis" | "rabbitmq">;
-        /** `true`: our own relays admit nodes from any address, and every node gets a path over them. It opens their forwarders' port while `p2p:identity` is `required`. `p2p:relay: open` is short for it. */
+        /** `true`: our own relays admit nodes from any address, and every node gets a path over them. It opens their forwarders' port. `p2p:relay: open` is short for it. */
         readonly open?: Input<boolean>;
         /** With `kind: nats`: `{version, sha256: {x86_64, aarch64}}` of the nats-server that relay-capable hosts run. They download it from the vendor, or from your mirror if `p2p:mirror` is set. */
         readonly nats?: Input<{
@@ -464,11 +464,11 @@ export interface Settings {
     readonly lambda?: Input<Readonly<Record<string, unknown>>>;
     /** Inventory keys for machines at AWS, such as `ringrift_path`, or `{}`. */
     readonly aws?: Input<Readonly<Record<string, unknown>>>;
-    /** Increase it to revoke every start key, and with `p2p:identity` every guest. */
+    /** Increase it to revoke every start key and every guest. */
     readonly generation?: Input<number>;
-    /** With `p2p:identity`: how many machines each voter admits within an hour. */
+    /** How many machines each voter admits within an hour. */
     readonly joinsPerHour?: Input<number>;
-    /** With `p2p:identity`: `false` keeps containers' start keys valid until `generation` changes. */
+    /** `false` keeps containers' start keys valid until `generation` changes. */
     readonly keysExpire?: Input<boolean>;
   } | null>;
   /** Prometheus and Alertmanager on two hosts, an exporter on every one: [docs/operate/monitoring.md](docs/operate/monitoring.md). */
@@ -483,7 +483,7 @@ export interface Settings {
         readonly aarch64?: Input<string>;
       }>;
     }>;
-    /** The same for Alertmanager, 0.30.0 or newer. */
+    /** The same for Alertmanager, 0.34.2 or newer. */
     readonly alertmanager: Input<{
       readonly version: Input<string>;
       readonly sha256: Input<{
@@ -545,12 +545,8 @@ export interface Secrets {
   readonly cloudflareSecret?: Input<string>;
   /** Incoming webhook of the Discord channel that gets alerts. */
   readonly discordWebhook?: Input<string>;
-  /** Shared secret of the forwarders, unless `identity` is `required`. */
-  readonly fleetSecret?: Input<string>;
   /** Secret from which every node's certificate is derived; it is never sent to a host. `fleet secrets` makes it, and only a stack without forwarders needs none: [docs/security/identity.md](docs/security/identity.md). */
   readonly identitySecret?: Input<string>;
-  /** Cloudflare service token with which this stack's hosts join a fleet that another stack manages: [docs/reference/forwarders.md](docs/reference/forwarders.md). */
-  readonly joinAccess?: Input<string>;
   /** Logins for the proxies of hosts' entries, as `http://user:password@host:port`, separated by spaces: [docs/network/proxies.md](docs/network/proxies.md). */
   readonly proxyLogins?: Input<string>;
   /** For integrations under `monitoring.receiver`; on the monitors at `/etc/ringrift/receiver-secret`. */
