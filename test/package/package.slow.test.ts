@@ -212,6 +212,7 @@ describe("the installed package", () => {
     const pulumi = (...args: string[]) =>
       installed(team, "lab/bin/pulumi", [...args, "--stack", "prod", "--non-interactive"], env);
     expect(await pulumi("stack", "init")).toMatchObject({ code: 0 });
+    await pulumi("config", "set", "--secret", "p2p:identitySecret", "i".repeat(64));
     const first = await pulumi("up", "--yes", "--skip-preview");
     // The first run prints new resources in full.
     const second = await pulumi("up", "--yes", "--skip-preview");

@@ -72,7 +72,9 @@ describe("an aws that the daemon does not find", () => {
     const standIns = expect.stringContaining("/no-providers:") as unknown;
     expect(await ofLeader()).toMatchObject({ PATH: standIns, VAST_API_KEY: "" });
     stack.settings = { providerAccess: true };
-    expect((await ofLeader())?.["PATH"]).toMatch(/^\/opt\/ringrift-p2p\/venv\/bin:/);
+    const path = (await ofLeader())?.["PATH"];
+    expect(path).toContain(":/opt/ringrift-p2p/venv/bin:");
+    expect(path).not.toContain("/no-providers:");
   });
 });
 

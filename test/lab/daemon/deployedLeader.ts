@@ -40,7 +40,9 @@ export interface LeaderOptions {
 }
 
 /** Plans a fleet of the one host `a`, with the features that concern the loop. */
-async function goalOf({ settings }: LeaderOptions, port: number): Promise<HostGoal> {
+async function goalOf(options: LeaderOptions, port: number): Promise<HostGoal> {
+  // Only the daemon and the loop are started, so they have to reach their peers without a forwarder.
+  const settings: LeaderOptions["settings"] = { paths: { enabled: false }, ...options.settings };
   const config = readConfig({
     ...NO_SETTINGS,
     names: Object.keys(settings),
