@@ -6,7 +6,7 @@ import { type Facts, type TailnetFact } from "../../components/host/facts";
 import { recapOf } from "../components/fleet/plan/screens";
 import { withOldDaemons } from "./oldDaemons";
 import { DEFAULT_POLICY, LAPTOP, OWNER, OwnTailnet } from "./ownTailnet";
-import { type SimulatedRun, type SimulatedStack, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, type SimulatedRun, type SimulatedStack, withoutWaiting } from "./stack";
 
 withoutWaiting();
 
@@ -31,7 +31,7 @@ const reporting = (changes: Partial<TailnetFact>) => (facts: Facts) => ({
   tailnet: facts.tailnet && { ...facts.tailnet, ...changes },
 });
 
-/** Deploys with forwarders, and with `p2p:tailnet` as given. */
+/** Deploys with `p2p:tailnet` as given. */
 async function deployed(settings: object | null = {}): Promise<SimulatedRun> {
   if (settings) tailnet.manage(settings);
   return tailnet.up();
@@ -392,8 +392,10 @@ describe("a new policy", () => {
 
   it("moves no node to a port that it would open, while --target leaves it out", async () => {
     tailnet.manage({ tagHosts: "h2,h3,c4" });
+    stack.settings["paths"] = { enabled: false };
     await tailnet.up();
     const { policy } = tailnet;
+    delete stack.settings["paths"];
     const run = await tailnet.up(engineEnvironment(["up", "-t**::h*", "-t**::c*"]));
     expect([tailnet.policy, stack.hosts.started]).toEqual([policy, []]);
     expect(run.said).toContain("the tailnet's policy does not open its new port yet");
@@ -571,7 +573,10 @@ describe.each(["off", "on"])(
     const variable = (name: string) => stack.hosts.host("c4").setting(`RINGRIFT_${name}`);
     const hasProxy = (socks: string | null) =>
       (tailnet.reports["c4"] = () => ({ ownTailscaled: { userspace: true, socks } }));
-    beforeEach(() => void (mode === "on" && tailnet.manage()));
+    beforeEach(() => {
+      Object.assign(stack.settings, NO_FORWARDERS);
+      if (mode === "on") tailnet.manage();
+    });
 
     it("gives the daemon its proxy although a TUN device would open", async () => {
       tailnet.reports["c4"] = () => ({

@@ -45,7 +45,6 @@ describe("a node key that expires", () => {
 
 it("names an expired API key in the recap, and leaves a device to the next run", async () => {
   const { stack } = tailnet;
-  stack.settings["identitySecret"] = "s".repeat(40);
   tailnet.manage({ tagHosts: "c4" });
   await tailnet.up();
   await tailnet.up();

@@ -16,7 +16,6 @@ it("prints the rule for the team's scripts when the uninstall is complete, and a
   const { stack } = tailnet;
   const hasTests = () => (parse(tailnet.policy) as { tests: object[] }).tests.length > 0;
   const ruleIn = (said: string) => /add this rule to its grants: (\{.*?\})/.exec(said)?.[1];
-  stack.settings["identitySecret"] = "s".repeat(40);
   tailnet.manage();
   await tailnet.up();
 

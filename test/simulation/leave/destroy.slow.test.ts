@@ -2,7 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { withoutWaiting } from "../stack";
+import { NO_FORWARDERS, withoutWaiting } from "../stack";
 import { Project } from "./project";
 
 withoutWaiting();
@@ -73,7 +73,7 @@ it("deletes no device that only its name ties to a host", async () => {
 it("deletes the device of a terminated machine, and a host's former device, also without forwarders", async () => {
   project.world.close();
   project = await new Project().start();
-  project.prod.settings = { tailnet: project.prod.settings["tailnet"] };
+  project.prod.settings = { ...NO_FORWARDERS, tailnet: project.prod.settings["tailnet"] };
   before = project.things();
   await project.run("up");
   project.machine("w2").rebuild();

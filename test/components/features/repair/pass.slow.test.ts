@@ -182,8 +182,6 @@ describe("a pass", () => {
   });
 
   it("neither counts, extends nor repeats a pending switch", async () => {
-    Object.assign(settings, { paths: { enabled: true }, identitySecret: "f".repeat(40) });
-    settings["busyWorkers"] = "drain";
     await up();
     settings["source"] = source(2);
     hosts.faults.set("h5", "training");
@@ -204,8 +202,6 @@ describe("a pass", () => {
   });
 
   it("keeps a pending switch when it brings the settings to a host that was off", async () => {
-    Object.assign(settings, { paths: { enabled: true }, identitySecret: "f".repeat(40) });
-    settings["busyWorkers"] = "drain";
     await up();
     settings["env"] = { STEP: "1" };
     hosts.faults.set("h4", "off").set("h5", "training");
