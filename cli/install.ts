@@ -42,6 +42,7 @@ export function installCommand(): Command {
       ).conflicts(["rollback", "uninstall"]),
     )
     .option("--end-jobs", "go ahead even if that ends a training job")
+    .option("--leave-data", "go ahead in a move of the leader even if data stays behind")
     .option("--allow-downgrade", "go ahead even if a newer p2p-fleet has installed the node")
     .addOption(inventoryOption())
     .addOption(stackOption())

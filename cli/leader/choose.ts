@@ -41,7 +41,7 @@ export async function chooseLeader(name: string, options: LeaderOptions): Promis
   const diff = textDiff(file, text, edited);
   const from = plan.coordinator;
   const isMove = from !== null && from !== name;
-  const data = isMove ? await dataOfMove(from, name, settings.standby, plan) : null;
+  const data = isMove ? await dataOfMove(from, name, settings, plan) : null;
   if (options.json) return printJson({ file, from, to: name, changes, diff, written, data });
   // Only the diff goes to standard output, so that `git apply` can read it.
   process.stdout.write(diff);

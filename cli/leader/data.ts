@@ -1,10 +1,15 @@
 /** What `fleet leader NAME` says about the leader's data. */
 
-import { DATA, leftBehind } from "../../components/features/copies/leftBehind";
-import { gamesWarning } from "../../components/features/copies/notices";
+import {
+  DATA,
+  leftBehind,
+  obstaclesOf,
+  withoutTransfers,
+} from "../../components/features/copies/leftBehind";
 import { describeCoverage, findCopy } from "../../components/features/copies/standbyCopy";
 import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { carriesTransfers } from "../../components/fleet/settings/transfersMode";
 import { type Facts } from "../../components/host/facts";
 import { type StandbyCopy } from "../../components/host/facts/transfers";
 import { type FleetPlan } from "../../hosts/plan/types";
@@ -25,16 +30,22 @@ type Standby = FleetSettings["standby"];
 export async function dataOfMove(
   from: string,
   to: string,
-  standby: Standby,
+  settings: FleetSettings,
   plan: FleetPlan,
 ): Promise<MoveData> {
+  if (!carriesTransfers(settings))
+    return { standby: null, copy: null, text: withoutTransfers(from) };
+  const { standby } = settings;
   const facts = await probe(standby ? [from, to, standby.host] : [], plan);
   const copy = (standby?.host === to && findCopy(to, facts)) || null;
+  const move = { from, to, standby };
+  const warnings =
+    leftBehind(move, facts) ??
+    obstaclesOf(move, facts).map((obstacle) => `the move may be held: ${obstacle}`);
   const text = [
     describeMove(from, to, standby, copy),
     // If no host answers, the fault may be this machine's.
-    [...facts.values()].some(Boolean) ? leftBehind({ from, to, standby }, facts) : [],
-    gamesWarning(to, standby) ?? [],
+    [...facts.values()].some(Boolean) ? warnings : [],
   ];
   return { standby: standby?.host ?? null, copy, text: text.flat().join("\n") };
 }
@@ -63,7 +74,8 @@ export function describeMove(
   standby: Standby,
   copy: StandbyCopy | null,
 ): string {
-  if (standby === null) return leftBehind({ from, to, standby }, new Map()).join();
+  if (standby === null)
+    return `the run fetches ${DATA} from ${from}. If ${from} is down, they stay behind`;
   if (standby.host !== to)
     return `${to} keeps no copy: the run fetches the data from ${from}. If ${from} is down, ${DATA} stay behind, and only the standby ${standby.host} has them`;
   const state = copy

@@ -1,5 +1,6 @@
 /** Installs the Macs whose sudo needs a password, after the run of `fleet deploy` has changed the other hosts. */
 
+import { isSet, LEAVE_DATA } from "../../components/fleet/common/overrides";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Connector } from "../../components/host/connector";
@@ -66,6 +67,7 @@ async function deployTo(
   const flags = [
     ...(isRetry ? ["--force"] : []),
     ...(selection.settings.rollout.endJobs ? ["--end-jobs"] : []),
+    ...(isSet(LEAVE_DATA) ? ["--leave-data"] : []),
   ];
   const whyHeld = (facts: FleetFacts) =>
     signal.aborted

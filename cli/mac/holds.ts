@@ -1,6 +1,7 @@
 /** Decides whether a Mac whose sudo needs a password may change now. No run has a task for it. Pure. */
 
 import { matchesLimit } from "../../components/fleet/common/limit";
+import { OLD_LEADER_WAITS } from "../../components/fleet/conditions/rolloutHolds";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/voters/quorum";
 import { type Facts } from "../../components/host/facts";
@@ -35,8 +36,21 @@ export function whyRunHolds(
   const kinds = recap.groups.map(({ kind }) => kind);
   if (kinds.includes("failed") && !kinds.includes("changed") && !kinds.includes("healthy"))
     return "the change has failed on every host that tried it";
+  const leading = whyStillLeads(name, recap);
+  if (leading !== undefined) return leading;
   const lacks = recap.members?.[name]?.lacks;
   return lacks && `its folder lacks its ${lacks}`;
+}
+
+/** Returns why an old leader has to keep its release: the run has not finished the move, so nobody else would lead. */
+export function whyStillLeads(
+  name: string,
+  { leader, conditions = [] }: Pick<RunRecap, "leader" | "conditions">,
+): string | undefined {
+  const isOld = leader && leader.planned !== name && leader.leaders.includes(name);
+  return isOld && conditions.some(({ code }) => code === OLD_LEADER_WAITS.code)
+    ? `it has to lead until ${leader.planned} has taken over with its data`
+    : undefined;
 }
 
 /** Returns why the quorum cannot do without this host's vote, or undefined. */

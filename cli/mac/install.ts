@@ -8,6 +8,7 @@ import { trialOn } from "../../components/fleet/deploys/trials";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/run/versions";
+import { readState } from "../../components/fleet/state/read";
 import { type Connector } from "../../components/host/connector";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
@@ -31,6 +32,7 @@ import { readFolder } from "../stack/nodeFolder";
 import { readOutputs } from "../stack/outputs";
 import { commitIn, hostsLeftBehind, lacksTrial, whyTakenBack } from "./code";
 import { disarmWorkers } from "./disarm";
+import { whyStillLeads } from "./holds";
 import {
   afterMacRollback,
   replaceFolder,
@@ -51,6 +53,7 @@ export interface InstallOptions extends InventoryOptions, ForOptions {
   readonly force?: boolean;
   readonly allowDowngrade?: boolean;
   readonly endJobs?: boolean;
+  readonly leaveData?: boolean;
 }
 
 type Login = Pick<Target, "name" | "connection">;
@@ -134,6 +137,13 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
     const steps = hostSteps(partition(selection.chosen, probes).unusable, operation);
     return { code: NO_LOGIN, verdict: `Nothing was changed on ${name}: ${probe.reason}`, steps };
   }
+  const { recap } = readState(outputs, "recap");
+  const leading = recap && !options.leaveData ? whyStillLeads(name, recap) : undefined;
+  if (leading !== undefined) {
+    const command = commandLine({ stack }, "up");
+    const advice = "To finish the move of the leader first";
+    return refused(name, leading, { advice, command, effect: "changes", urgency: "leader" });
+  }
   const trial = lacksTrial(evidence, name, around.deploys) ? tryFirst(commit, around) : undefined;
   if (isOutdated) return outdated(trial ?? withNewFolder);
   if (trial && !(await acceptsUntried(name, commit)))
@@ -183,7 +193,14 @@ async function runWith(
     target,
     options,
   ];
-  const given = { check, uninstall, force, "end-jobs": endJobs, "allow-downgrade": allowDowngrade };
+  const given = {
+    check,
+    uninstall,
+    force,
+    "end-jobs": endJobs,
+    "allow-downgrade": allowDowngrade,
+    "leave-data": options.leaveData,
+  };
   const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
   const code = await sendFolder(asRoot, target, folder, flags);
   const what = check ? "check" : uninstall ? "uninstall" : "installation";

@@ -116,13 +116,22 @@ export class SimulatedHosts implements Connector {
   run(connection: Connection, script: TimedScript): Promise<RunResult> {
     const host = this.logIn(connection);
     if ("ok" in host) return Promise.resolve(host);
-    const stdout = this.handlers.reduce<string | undefined>(
+    const stdout = [...this.handlers, this.copier].reduce<string | undefined>(
       (output, handler) => output ?? handler(host, script),
       undefined,
     );
     const exit = { code: stdout === undefined ? 127 : 0, stdout: stdout ?? "", stderr: "" };
     return Promise.resolve({ ok: true, milliseconds: 1, ...exit });
   }
+
+  /** Answers a new leader's fetch. These hosts have no data, so it only fails if the old leader is off. */
+  private readonly copier: CommandHandler = ({ name }, { command }) => {
+    const asked = /copier\.py prefetch (?:-- '(.*?)')?/.exec(command);
+    if (!asked) return undefined;
+    const [, old = ""] = asked;
+    const isOff = this.faults.get(old) === "off";
+    return JSON.stringify({ obstacle: isOff ? `${old} does not answer ${name}` : null });
+  };
 
   readonly stream = notSimulated;
   readonly withPorts = notSimulated;

@@ -24,6 +24,7 @@ from copies.copy_staging import sweep
 from copies.standby_move import moving, prefetch, take_over
 from copies.standby_store import Store
 from copies.standby_trash import DELETED, Trash
+from forwarder.leader.leader_start import term_to_restore
 from forwarder.transfers.rsync_command import Denied
 from forwarder.transfers.transfer_listing import QUIET_SECONDS
 
@@ -79,12 +80,14 @@ def collect(host: Host, node: str, wanted: set[str] | None) -> int:
 def prefetch_or_restore(host: Host, options: argparse.Namespace) -> None:
     standby = parse_standby(host.read("copies.json"))
     if standby is None:
-        sys.exit(f"error: {host.name} is neither the standby nor its leader (p2p:standby)")
+        sys.exit(f"error: {host.name} is neither the leader nor the standby")
     with moving(host):
-        if options.command == "prefetch":
-            print(json.dumps({"obstacle": prefetch(host, standby, options.node)}))
-        else:
+        if options.command == "restore":
             take_over(host, standby, options.term)
+            return
+        nodes = os.path.join(host.folder, "nodes.json")
+        is_due = options.node or term_to_restore(host.name, nodes, host.forwarder_state)
+        print(json.dumps({"obstacle": prefetch(host, standby, options.node) if is_due else None}))
 
 
 def accept(host: Host) -> None:
@@ -132,8 +135,8 @@ def main(argv: list[str]) -> None:
     commands.add_parser(
         "accept", help="take the leader's data as it is, after a loss or a large deletion"
     )
-    ahead = commands.add_parser("prefetch", help="copy the leader's data; a run does this")
-    ahead.add_argument("node", type=unquote)
+    ahead = commands.add_parser("prefetch", help="copy the leader's data before a move")
+    ahead.add_argument("node", type=unquote, nargs="?", help="default: the former leaders")
     restore = commands.add_parser(
         "restore", help="take the data over; the leader's start does this"
     )

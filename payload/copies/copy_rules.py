@@ -27,9 +27,9 @@ class Rule(NamedTuple):
 
 
 class Standby(NamedTuple):
-    """Holds the settings of the standby, the host that keeps a replica of the leader's data."""
+    """Says how the leader's data is copied: to the standby's replica, and to a new leader."""
 
-    host: str
+    host: str | None  # Without `p2p:standby`, only a move of the leader uses these rules.
     rule: Rule
     games: Rule | None
     # `databases` has patterns for the small databases, of which hourly snapshots (generations) are

@@ -26,7 +26,8 @@ from copies.copy_job import Failure, Job
 from copies.copy_rules import WHOLE_SOURCE, Rule, SourceBusy, Standby, parse_rules, parse_standby
 from copies.copy_source import Source
 from copies.copy_staging import sweep
-from copies.standby_job import GamesJob, StandbyJob
+from copies.games_job import GamesJob
+from copies.standby_job import StandbyJob
 from copies.standby_store import Store
 from copies.store_job import StoreJob
 from forwarder.leader import tenure

@@ -26,11 +26,12 @@ from typing import Iterator
 from agent.facts.copy_records import ConfirmedSync
 from copies.copy_host import Host
 from copies.copy_receipts import stamp_of
-from copies.copy_rules import WHOLE_SOURCE, CopyError, Rule, SourceBusy, Standby
+from copies.copy_rules import WHOLE_SOURCE, CopyError, SourceBusy, Standby
 from copies.copy_source import Listing, Source
 from copies.copy_space import Limit, exceeded_job_limit, free_space
 from copies.standby_manifest import Manifest
 from copies.standby_retention import TRAINING_FILES, has_halved
+from copies.standby_room import make_room
 from copies.standby_store import Database, Store, count_ratings
 from copies.standby_trash import Trash
 from copies.store_job import StoreJob
@@ -40,50 +41,8 @@ from forwarder.transfers.transfer_listing import Entry, Patterns
 
 # These errors affect one database. Any other may mean that no database can be copied.
 SINGLE_FILE_ERRORS = ("damaged", "size", "changing")
-# A retry cannot fix these errors, so they do not block a move of the leader.
-PERMANENT_ERRORS = ("emptied", "damaged")
 # Large files fall into these categories. A category's "coverage" is its age and its missing files.
 FILE_CATEGORIES = ("models", "training", "other")
-
-
-class GamesJob(StoreJob):
-    """Replicates the leader's games, less often. In a move, the caller holds the store's lock."""
-
-    def __init__(
-        self, host: Host, rule: Rule, source: Source, is_move: bool = False, max_age: int = 0
-    ) -> None:
-        # The allowed lag includes one interval, because a failed copy is retried only after that.
-        super().__init__(host, rule, source, is_move, rule.interval + max_age)
-
-    def category_of(self, path: str) -> str:
-        return "games"
-
-    def check_listing(self, listing: Listing) -> Listing:
-        store = self.store()
-        loss = store.has_loss or listing.loss or self.data_mismatch(store, listing)
-        if store.term != listing.tenure.led or loss:
-            raise CopyError("leader", "it waits until the leader's databases are accepted")
-        return super().check_listing(listing)
-
-    def run(self, deadline: float) -> bool:
-        began, previous_listing_at = time.time(), self.checked_at
-        try:
-            return super().run(deadline)
-        finally:
-            # Files that have arrived are confirmed, even if the source has become busy since.
-            has_new_listing = self.checked_at != previous_listing_at
-            if has_new_listing and not self.is_cancelled:
-                self._confirm(self.store(), began)
-
-    def _confirm(self, store: Store, began: float) -> None:
-        self.clear_lag()
-        with contextlib.nullcontext() if self.is_move else store.locked():
-            manifest = Manifest(store)
-            self.record_arrivals(manifest, self.listed)
-            self.record_deletions(manifest)
-            manifest.retain_dropped(Patterns([], []), self.listing.entries)
-            self.record_coverage(manifest, ["games"], began)
-            manifest.save()
 
 
 class StandbyJob(StoreJob):
@@ -106,14 +65,6 @@ class StandbyJob(StoreJob):
     def disk_limit(self, path: str) -> Limit:
         return Limit.FREE_SPACE if self._small_dbs.matches(path) else super().disk_limit(path)
 
-    def obstacle(self) -> str | None:
-        """Returns the first error that blocks a move. A large file that does not fit is skipped."""
-        for path, failure in sorted(self.failures.items()):
-            is_too_large = failure.kind == "disk" and self._is_large(path)
-            if failure.kind not in PERMANENT_ERRORS and not is_too_large:
-                return failure.error
-        return None
-
     def report(self) -> object:
         store = self.store()
         loss = store.record.get("loss") if store.has_loss else None
@@ -124,13 +75,6 @@ class StandbyJob(StoreJob):
         """Returns the number of ratings in each database of the copy that has some."""
         known = store.databases().items()
         return {path: one.rows for path, one in known if one.rows and self._permanent.matches(path)}
-
-    def lacks_permanent(self, store: Store) -> bool:
-        """Tells whether an undamaged permanent database has never arrived from this leader."""
-        term = self.position.term
-        arrived = {path for path, one in store.databases().items() if one.term == term}
-        failed = {path for path, one in self.failures.items() if one.kind != "damaged"}
-        return any(map(self._permanent.matches, failed - arrived))
 
     def check_listing(self, listing: Listing) -> Listing:
         if listing.loss and not listing.tenure.serves:
@@ -167,6 +111,7 @@ class StandbyJob(StoreJob):
             checked_dbs = self._publish(store)
             self.clear_lag()
         if checked_dbs is not None:
+            self._make_room(store, pending)
             with self._refreshing_databases(store, began) as has_refreshed:
                 on_time = self._copy_large_files(pending, deadline)
             if has_refreshed.is_set():
@@ -187,6 +132,16 @@ class StandbyJob(StoreJob):
         elif error:
             store.update({"error": error})
         return on_time
+
+    def _make_room(self, store: Store, pending: list[Entry]) -> None:
+        """Lets games give way to the other files, unless this host is about to lead with them."""
+        games, record = self.standby.games, self.host.leader()
+        if games is None or self.is_move or (record and record.leader.node == self.host.name):
+            return
+        hopeless = {path for path, one in self.failures.items() if one.kind in ("damaged", "size")}
+        large = [one for one in pending if self._is_large(one.path) and one.path not in hopeless]
+        with contextlib.suppress(CopyError, SourceBusy):
+            make_room(store, large, lambda: self.source.list_files(games).entries)
 
     @contextlib.contextmanager
     def _refreshing_databases(self, store: Store, began: float) -> Iterator[threading.Event]:

@@ -13,16 +13,18 @@ import contextlib
 import fcntl
 import os
 import time
-from typing import Iterator, NamedTuple
+from typing import Callable, Iterator, NamedTuple
 
 from agent.facts import standby_coverage
 from copies.copy_host import Host
 from copies.copy_rules import WHOLE_SOURCE, CopyError, SourceBusy, Standby
 from copies.copy_source import Source
 from copies.copy_staging import sweep
-from copies.standby_job import GamesJob, StandbyJob
+from copies.games_job import GamesJob
+from copies.standby_job import StandbyJob
 from copies.standby_restore import Restore
 from copies.standby_store import Store
+from copies.store_job import StoreJob
 from forwarder.leader import tenure
 from forwarder.transfers import data_marks
 from forwarder.transfers.transfer_listing import QUIET_SECONDS
@@ -31,6 +33,8 @@ from forwarder.transfers.transfer_listing import QUIET_SECONDS
 ANSWER_SECONDS, STOP_SECONDS = 15, 90
 LOCK_SECONDS, GAMES_SECONDS = 20, 180
 ATTEMPTS = 3
+# The old leader itself has no sound version of such a file, so it does not hold a move.
+LOST_AT_SOURCE = ("emptied", "damaged")
 # A restore's report names at most this many files that the old leader had deleted.
 MAX_VANISHED = 100
 
@@ -75,76 +79,86 @@ def latest_leader(
         time.sleep(1)
 
 
-def sync_with_retries(job: StandbyJob, store: Store) -> str | None:
-    """Syncs with a few retries, and returns the error that still blocks the move, if any."""
+def sync_with_retries(job: StoreJob, sync: Callable[[], object]) -> list[str]:
+    """Syncs with a few retries, and returns the errors of the files that could still arrive."""
     for _ in range(ATTEMPTS):
         try:
-            job.run_locked(store)
-            if job.obstacle() is None:
-                break
+            sync()
         except SourceBusy:
             job.record_failure(
                 WHOLE_SOURCE, CopyError("unreachable", "it is busy with other copies")
             )
+        failed = [one for _, one in sorted(job.failures.items()) if one.kind not in LOST_AT_SOURCE]
+        if all(one.kind in ("disk", "size") for one in failed):
+            break
         time.sleep(QUIET_SECONDS)
-    return job.obstacle()
+    return [one.error for one in failed]
 
 
-def copy_games(host: Host, standby: Standby, source: Source, deadline: float) -> list[str]:
-    """Copies the old leader's games to this host, and returns the errors for those not copied."""
-    if standby.games is None:
+def fetch_all(host: Host, standby: Standby, source: Source, store: Store) -> list[str]:
+    """Copies the data and the games, however long that takes. Returns what has not arrived."""
+    job = StandbyJob(host, standby, source, is_move=True)
+    errors = sync_with_retries(job, lambda: job.run_locked(store))
+    if any(one.kind == "emptied" for one in job.failures.values()):
         return []
-    job = GamesJob(host, standby.games, source, is_move=True)
-    try:
-        if job.run(deadline):
-            return [one.error for one in job.failures.values()]
-    except SourceBusy:
-        pass
-    return ["there was no time for all games"]
+    if standby.games:
+        games = GamesJob(host, standby.games, source, is_move=True)
+        errors += sync_with_retries(games, lambda: games.run(float("inf")))
+    return errors
 
 
-def prefetch(host: Host, standby: Standby, old: str) -> str | None:
-    """Copies the data early to shorten the downtime. Returns what blocks the move, or None."""
+def prefetch(host: Host, standby: Standby, old: str | None) -> str | None:
+    """
+    Copies the data while the old leader still leads. Returns what holds the move, or None.
+    `old` is a leader that the caller has seen alive. Without it, the former leaders are asked, and
+    one that does not answer holds nothing.
+    """
     store = Store(host.access().service)
-    found = latest_leader(host, standby, [old], 0)
+    silence = old and f"{old} does not answer {host.name}, or its forwarder is too old for copies"
+    found = latest_leader(host, standby, [old] if old else standby.former, 0)
     if found is None:
-        error = f"{old} does not answer {host.name}, or its forwarder is too old for copies"
-        return None if store.age(old) is not None else error
+        return silence
     if found.tenure.led <= host.marks().term or found.tenure.led < store.term:
         return None
     sweep(host.state)
     with store.locked():
-        obstacle = sync_with_retries(StandbyJob(host, standby, found.source, is_move=True), store)
-        if obstacle is None:
-            copy_games(host, standby, found.source, float("inf"))
-    return obstacle
+        errors = fetch_all(host, standby, found.source, store)
+    if not errors:
+        return None
+    # The copy may have taken hours. If the old leader has stopped since, a hold would leave none.
+    now = latest_leader(host, standby, [found.source.name], 0)
+    if now is None:
+        return silence
+    more = f" ({len(errors) - 1} more did not arrive)" if len(errors) > 1 else ""
+    return errors[0] + more if now.tenure.serves else None
 
 
 def final_sync(host: Host, standby: Standby, store: Store, old: OldLeader) -> list[str]:
     """
     Waits for the old leader to stop, and syncs a last time. Returns the problems that left the
-    replica incomplete. Raises CopyError if the sync fails and no earlier one is recent enough.
+    replica incomplete. They do not hold the move, because nobody would lead.
     """
     name, deadline = old.source.name, time.monotonic() + STOP_SECONDS
     while not old.tenure.stopped and time.monotonic() < deadline:
         time.sleep(0.5)
         old = query_node(host, standby, name) or old
     job = StandbyJob(host, standby, old.source, is_move=True)
-    obstacle = sync_with_retries(job, store)
-    age = store.age(name)
-    # Without ratings databases, this host would lead with no ratings. That blocks the move, unless
-    # it is the configured standby, in which case no other host has a better copy.
-    lacks_ratings = host.name != standby.host and job.lacks_permanent(store)
-    if obstacle is not None and (age is None or age > standby.max_age or lacks_ratings):
-        raise CopyError(
-            "error", f"the last copy from {name} failed, and no other is fresh: {obstacle}"
-        )
+    sync_with_retries(job, lambda: job.run_locked(store))
     problems = [one.error for _, one in sorted(job.failures.items())]
     if not old.tenure.stopped:
         problems.append(f"{name} had not stopped after {STOP_SECONDS} s")
-    if obstacle is None:
-        problems += copy_games(host, standby, old.source, time.monotonic() + GAMES_SECONDS)
-    return problems
+    return problems + last_games(host, standby, old.source)
+
+
+def last_games(host: Host, standby: Standby, source: Source) -> list[str]:
+    """Copies the games that there is time for, and returns the errors for the others."""
+    if standby.games is None:
+        return []
+    job = GamesJob(host, standby.games, source, is_move=True)
+    with contextlib.suppress(SourceBusy):
+        if job.run(time.monotonic() + GAMES_SECONDS):
+            return [one.error for one in job.failures.values()]
+    return ["there was no time for all games"]
 
 
 def take_over(host: Host, standby: Standby, term: int) -> None:
@@ -158,12 +172,14 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         old = latest_leader(host, standby, names, max(own_term + 1, store.term))
         problems = final_sync(host, standby, store, old) if old else []
         report: dict[str, object] = {}
+        # Without a standby, no copy was promised of a leader that does not answer.
+        expected = names if standby.host else []
         restorer = (
             Restore(host, standby, store, own_term) if store.is_newer_than(own_term) else None
         )
         if restorer:
             report = restore_and_report(restorer, store, old, problems, bool(standby.games))
-        elif silent := [name for name in names if query_node(host, standby, name) is None]:
+        elif silent := [name for name in expected if query_node(host, standby, name) is None]:
             report = {"source": silent[-1], "outcome": "none", "problems": ["it does not answer"]}
         elif old:
             report = {"source": old.source.name, "outcome": "none", "problems": problems}

@@ -27,6 +27,9 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--force", action="store_true", help="also if that undoes a rollback")
     parser.add_argument("--end-jobs", action="store_true", help="also if that ends training")
     parser.add_argument(
+        "--leave-data", action="store_true", help="also if the old leader's data does not arrive"
+    )
+    parser.add_argument(
         "--allow-downgrade", action="store_true", help="also if a newer version is installed here"
     )
     return parser.parse_args()
@@ -53,7 +56,9 @@ def run(options: argparse.Namespace) -> None:
         elif options.rollback:
             steps.roll_back(folder, options.end_jobs)
         else:
-            steps.install(folder, options.end_jobs, options.check, options.force)
+            steps.install(
+                folder, options.end_jobs, options.check, options.force, options.leave_data
+            )
 
 
 def main() -> int:

@@ -14,6 +14,7 @@ import subprocess
 from typing import Any, Iterable, TypedDict
 
 import launchd
+import leader_data
 import mac_checks
 import new_hosts
 import preflight
@@ -198,7 +199,13 @@ def activate(folder: NodeFolder, end_jobs: bool) -> None:
     report(run_agent(folder, "activate", {**folder.activate, **options}))
 
 
-def install(folder: NodeFolder, end_jobs: bool, only_checks: bool, is_forced: bool = False) -> None:
+def install(
+    folder: NodeFolder,
+    end_jobs: bool,
+    only_checks: bool,
+    is_forced: bool = False,
+    leaves_data: bool = False,
+) -> None:
     if folder.is_mac:
         # Check first that the daemon's user exists, since old_managers runs Python as that user.
         preflight.check_identity(folder)
@@ -219,6 +226,7 @@ def install(folder: NodeFolder, end_jobs: bool, only_checks: bool, is_forced: bo
     new_hosts.remember(folder)
     report(prepare(folder, programs))
     report(run_agent(folder, "secrets", folder.secrets()))
+    print_notes(leader_data.fetch(folder, leaves_data))
     old_pid = daemon_fact(folder).get("pid")
     activate(folder, end_jobs)
     new_hosts.forget()

@@ -92,8 +92,8 @@ def is_fenced(program: dict[str, Any]) -> bool:
 
 def why_not_yet(program: dict[str, Any]) -> str | None:
     """
-    Returns why a leader's service must wait, or None. If the fleet has a standby (a backup of the
-    leader), the data must be restored first, and a peer must have reported who leads.
+    Returns why a leader's service must wait, or None. A new leader's data must be restored first.
+    If the fleet has a standby (a backup of the leader), a peer must also have reported who leads.
     """
     if not program.get("leader") or successor(program):
         return None
@@ -102,11 +102,10 @@ def why_not_yet(program: dict[str, Any]) -> str | None:
     node, nodes_file, state = program["leader"]
     if start_hold.seconds_left(state):
         return "the services of the old leader may still run"
-    if not tenure.has_standby(state):
-        return None
     if leader_start.term_to_restore(node, nodes_file, state) or tenure.is_restoring(state):
         return "the leader's data is not restored yet"
-    return None if tenure.has_heard(state) else "no other node has said yet who leads"
+    is_unsure = tenure.has_standby(state) and not tenure.has_heard(state)
+    return "no other node has said yet who leads" if is_unsure else None
 
 
 def wait_for_leadership(name: str, program: dict[str, Any]) -> None:

@@ -14,74 +14,82 @@ import { CAP_PERCENT } from "../../ringrift/cleanUp";
 import { describeLoss } from "./loss";
 import { describeCoverage, describeBehind, findCopy, CATEGORY_NAMES } from "./standbyCopy";
 
-export const DATA = "ratings, the queue, promoted models, training files";
+export const DATA = "ratings, the queue, promoted models, training files and games";
 
 export interface LeaderMove {
   readonly from: string;
   readonly to: string;
   readonly standby: { readonly host: string; readonly games: boolean } | null;
+  /** The old leader is retired, or its entry is deleted. @default false */
+  readonly hasLeft?: boolean;
 }
 
-/** Returns one sentence for each cause. `gamesWarning` covers games that the settings leave out. */
-export function leftBehind(
-  move: LeaderMove,
-  facts: ReadonlyMap<string, Facts | undefined>,
-): string[] {
+type FleetFacts = ReadonlyMap<string, Facts | undefined>;
+
+export const withoutTransfers = (from: string): string =>
+  `${DATA} stay behind on ${from}, because only transfers carry them (docs/operate/transfers.md)`;
+
+/** Says what stays behind with an old leader that gives out no data. Returns undefined if it does. */
+export function leftBehind(move: LeaderMove, facts: FleetFacts): string | undefined {
   const { from, to, standby } = move;
-  if (standby === null)
-    return [
-      `${DATA} and games stay behind on ${from}; with p2p:standby a move takes them along (docs/operate/standby.md)`,
-    ];
-  const copy = findCopy(standby.host, facts);
+  const cause = whyNoSource(move, facts);
+  if (cause === undefined) return undefined;
   // The same run may name the next standby, so the new leader may have a copy without being named.
   const own = findCopy(to, facts);
-  const hasLoss = (describeLoss(facts, from) ?? copy?.loss) !== undefined;
-  if (hasLoss || !(facts.get(from) ?? isSeenAlive(from, facts))) {
-    const cause = `${from} ${hasLoss ? "has lost data" : "does not answer"}`;
-    if (own) return [`${cause}, so ${to} gets only what it has: ${describeCoverage(own)}`];
-    return to === standby.host
-      ? [`${cause}, so ${to} gets only its own copy, whose age is not known`]
-      : [`${cause}, so ${DATA} and games stay behind; only the standby ${standby.host} has a copy`];
-  }
+  const games = standby?.games === false ? "; games stay behind" : "";
+  if (own) return `${cause}, so ${to} gets only what it has: ${describeCoverage(own)}${games}`;
+  if (to === standby?.host)
+    return `${cause}, so ${to} gets only its own copy, whose age is not known${games}`;
+  const copy = standby ? `; only the standby ${standby.host} has a copy` : ` on ${from}`;
+  return `${cause}, so ${DATA} stay behind${copy}`;
+}
+
+function whyNoSource(
+  { from, standby, hasLeft }: LeaderMove,
+  facts: FleetFacts,
+): string | undefined {
+  if (hasLeft) return `${from} has left the fleet`;
+  const copy = standby ? findCopy(standby.host, facts) : undefined;
+  if ((describeLoss(facts, from) ?? copy?.loss) !== undefined) return `${from} has lost data`;
+  return (facts.get(from) ?? isSeenAlive(from, facts)) ? undefined : `${from} does not answer`;
+}
+
+/** Returns one sentence for each thing that may keep a live leader's data from arriving, and so hold the move. */
+export function obstaclesOf(move: LeaderMove, facts: FleetFacts): string[] {
+  const { from, to, standby } = move;
+  const copy = standby ? findCopy(standby.host, facts) : undefined;
+  const own = findCopy(to, facts);
   // A full disk on the leader prevents snapshots, so games that the standby lacks may reach no host.
   const games = copy?.parts?.find(({ kind }) => kind === "games");
   const coverage = own ?? (copy && games && { ...copy, parts: [games] });
-  const noSnapshot =
-    standby.games && spaceBelowCap(facts.get(from)) <= (own ? 0 : (games?.bytes ?? 0));
+  const noSnapshot = spaceBelowCap(facts.get(from)) <= (own ? 0 : (games?.bytes ?? 0));
   return [
-    ...(coverage ? missingFileWarnings(coverage, from) : []),
-    ...spaceWarnings(move, spaceBelowCap(facts.get(to)), own ? undefined : copy),
+    ...(coverage ? missingFileWarnings(coverage) : []),
+    ...spaceWarnings(to, spaceBelowCap(facts.get(to)), own ? undefined : copy),
     ...(noSnapshot
-      ? [`games stay behind if their snapshot does not fit below ${CAP_PERCENT} % disk on ${from}`]
+      ? [`a snapshot of the games may not fit below ${CAP_PERCENT} % disk on ${from}`]
       : []),
   ];
 }
 
-function missingFileWarnings(copy: StandbyCopy, from: string): string[] {
-  const unless = `stay behind on ${from}, unless the last copy brings them`;
-  if (!copy.parts?.length)
-    return copy.behind ? [`files ${unless}: the standby ${describeBehind(copy)}`] : [];
+function missingFileWarnings(copy: StandbyCopy): string[] {
+  if (!copy.parts?.length) return copy.behind ? [`the standby ${describeBehind(copy)}`] : [];
   return copy.parts.flatMap(({ kind, missing }) =>
-    missing ? `${CATEGORY_NAMES[kind]} ${unless}: ${namePaths(missing)} (${missing.error})` : [],
+    missing
+      ? `the standby lacks ${CATEGORY_NAMES[kind]}: ${namePaths(missing)} (${missing.error})`
+      : [],
   );
 }
 
 /** Warns if the data does not fit on the new leader. The sizes come from `needed`, the standby's status. */
-function spaceWarnings(
-  { from, to, standby }: LeaderMove,
-  space: number,
-  needed?: StandbyCopy,
-): string[] {
+function spaceWarnings(to: string, space: number, needed?: StandbyCopy): string[] {
   const large = (needed?.parts ?? []).filter(({ kind }) => kind !== "ratings");
   const bytes = large.reduce((sum, category) => sum + category.bytes, 0);
-  const kinds = standby?.games ? "models, training files and games" : "models and training files";
   if (space <= 0)
-    return [
-      `${to} is over ${CAP_PERCENT} % disk, so the ${kinds} that it lacks stay behind on ${from}`,
-    ];
+    return [`${to} is over ${CAP_PERCENT} % disk, so it takes no models, training files or games`];
   if (space >= bytes) return [];
   return [
-    `the ${kinds} take ${size(bytes)}, and ${to} has ${size(space)} left below ${CAP_PERCENT} % disk: what does not fit stays behind on ${from}`,
+    `the large files take ${size(bytes)}, and ${to} has ${size(space)} left below ${CAP_PERCENT} % disk`,
   ];
 }
 

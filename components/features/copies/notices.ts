@@ -80,19 +80,3 @@ export function dataNotices(
   }));
   return [...faults, ...remarks];
 }
-
-/** Warns that a move of the leader leaves the games behind, unless the standby copies them. */
-export function gamesWarning(
-  to: string,
-  standby: { readonly games: boolean } | null,
-): string | undefined {
-  if (standby?.games) return undefined;
-  const kept = standby ? `; ${to} keeps today's in data/standby/moves` : "";
-  return `games stay behind, so the next export on ${to} replaces the training files with ones made of its few games${kept}. To prevent that, set games: true in p2p:standby before the move`;
-}
-
-/** Returns the step that goes with `gamesWarning`. */
-export function gamesPrecaution(to: string, hasStandby: boolean): string {
-  const keys = hasStandby ? "games: true" : `host: ${to} and games: true`;
-  return `Unless the games may stay behind, set ${keys} in p2p:standby before this plan is applied`;
-}

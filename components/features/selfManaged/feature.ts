@@ -14,6 +14,7 @@ import { type GoalOptions, presentGoal } from "../../fleet/run/goals";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { isDeployed } from "../../fleet/run/runDeploy";
 import { type Task } from "../../fleet/run/task";
+import { assignLeader } from "../../fleet/state/leader";
 import { seesAlive } from "../../fleet/voters/quorum";
 import { trustedFactsAmong, trustedFactsOf } from "../../fleet/voters/trustedFacts";
 import { describeWitnessedRefusals } from "../../fleet/work/activity";
@@ -22,7 +23,7 @@ import { type Facts } from "../../host/facts";
 import { NO_DATA_GUARD } from "../../host/notes/disk";
 import { writtenBySchema } from "../../shared/version";
 import { renderFolder, withDeploy } from "./folder";
-import { awaitingFolders } from "./handover";
+import { awaitingFolders, leadingMembers } from "./handover";
 import { awaitsCanary, memberNotices } from "./installStep";
 import { judgeMember, MEMBER_OUTDATED } from "./member";
 import { type NodeFolder, packFolder } from "./packedFolder";
@@ -91,7 +92,15 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         isUntried,
         trialLimit: isTrial ? config.limit : [],
       };
-      outdated = [...members].flatMap(([name, member]) => memberNotices(name, member, context));
+      const { pending } = assignLeader(plan.coordinator, start.previous.leader);
+      const trustedFacts = trustedFactsAmong(shardPlan, [...end.tasks.values()]);
+      const leading = leadingMembers(members, pending, plan.coordinator, end, trustedFacts);
+      outdated = [...members].flatMap(([name, member]) =>
+        memberNotices(name, member, {
+          ...context,
+          keepsLeading: paths !== null && leading.includes(name),
+        }),
+      );
       return Promise.resolve();
     },
     notices: () => [

@@ -4,6 +4,7 @@ import { matchesLimit } from "../../fleet/common/limit";
 import { flagOf, INSTALLED_VARIABLE } from "../../fleet/common/overrides";
 import { type Member } from "../../fleet/conditions/member";
 import { type Notice, notice } from "../../fleet/conditions/notice";
+import { OLD_LEADER_WAITS } from "../../fleet/conditions/rolloutHolds";
 import { byHand, change, TOPICS } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
 import { type NextStep } from "../../fleet/next/nextStep";
@@ -19,6 +20,8 @@ export interface InstallContext {
   readonly isUntried: boolean;
   /** The limit of a run that has left hosts on other code. @default none */
   readonly trialLimit?: readonly string[];
+  /** The node is the old leader of a move that has to wait. @default false */
+  readonly keepsLeading?: boolean;
 }
 
 /**
@@ -47,6 +50,10 @@ export function awaitsCanary(
 export function memberNotices(name: string, member: Member, context: InstallContext): Notice[] {
   const { advice, lag } = member;
   if (advice === undefined || !lag) return [];
+  if (context.keepsLeading) {
+    const reason = `${name} keeps its release, and leads, until ${context.leader} has taken over`;
+    return [{ ...notice(OLD_LEADER_WAITS, reason), step: null }];
+  }
   // The code of a limited run may be a trial, which the leader is not meant to get.
   if (
     lag.need === "update" &&

@@ -8,6 +8,9 @@ import { readSource } from "../../host/sources";
 import { AS_ROOT } from "../../host/sudoPassword";
 import { type NodeFolder, packFolder } from "./packedFolder";
 
+/** A new leader's installer also fetches the old one's data, for up to a day (payload/install/leader_data.py). */
+const WHOLE_INSTALLATION_MS = 24 * 3600 * 1000 + MAX_COMMAND_MS;
+
 /**
  * Runs the installer as root. The folder travels on stdin, so no other user can see it.
  * @param options for install.sh; they have to be plain words
@@ -22,5 +25,6 @@ export function runInstaller(
   const receive = `${PYTHON} -IBc "import base64,sys;exec(base64.b64decode(sys.argv.pop(1)))" ${source} ${options.join(" ")}`;
   const lines = [...AS_ROOT, `exec "$@" ${receive}`];
   const stdin = `${packFolder(folder)}\n`;
-  return connector.run(connection, { command: throughSh(lines), stdin, deadline: MAX_COMMAND_MS });
+  const deadline = options.includes("--phase") ? MAX_COMMAND_MS : WHOLE_INSTALLATION_MS;
+  return connector.run(connection, { command: throughSh(lines), stdin, deadline });
 }

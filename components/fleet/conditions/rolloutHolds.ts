@@ -145,7 +145,7 @@ export const NEW_LEADER_WAITS = condition({
   code: "new-leader-waits",
   light: "policy",
   scope: "lead",
-  text: "The new leader waits for the old one to stop, or for its data.",
+  text: "The new leader waits for the old one to stop.",
   remedy:
     "fix the old leader's error, or run its installer if it is self-managed; then run up again",
   step: afterOtherHost,

@@ -27,7 +27,7 @@ export const leaderState = z.object({
   stepsDown: z.boolean().default(false).describe("The node can give up the flag without a run."),
   pending: z.array(formerLeader).describe("Former leaders that may still have the flag."),
   /** It stays until the next move, so that it can be stored on a host. */
-  movedFrom: z.array(formerLeader).describe("`pending` at the start of the last move."),
+  movedFrom: z.array(formerLeader).describe("The leaders before the last move."),
   /** The leader's queue refuses these hosts until it restarts. */
   unknownHosts: byName(number.nullable())
     .optional()
@@ -60,12 +60,17 @@ export function assignLeader(
   if (node === planned) return previous;
   const earlier = [...previous.pending, ...(node === null ? [] : [{ host: node, stepsDown }])];
   const pending = earlier.filter(({ host }) => host !== planned);
+  // If the last choice has not been seen to lead, the newest data may still be with the leader before it.
+  const skipped = (stepsDown ? [] : previous.movedFrom).filter(
+    (one) =>
+      one.stepsDown && one.host !== planned && !pending.some(({ host }) => host === one.host),
+  );
   return {
     node: planned,
     term: term + 1,
     stepsDown: earlier.find(({ host }) => host === planned)?.stepsDown ?? false,
     pending,
-    movedFrom: pending,
+    movedFrom: [...skipped, ...pending],
   };
 }
 

@@ -10,7 +10,7 @@ import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { type CommandDecision } from "../conditions/commandDecision";
 import { isFlagged } from "../state/leader";
-import { isSeenLeading, leads } from "./leadership";
+import { follows, isSeenLeading, leads } from "./leadership";
 import { mayBeWorking } from "./quorum";
 import { type TrustedFacts } from "./trustedFacts";
 
@@ -42,7 +42,7 @@ export function planHandover(
   trustedFacts: TrustedFacts,
 ): Handover | undefined {
   const next = hosts.find(({ name }) => name === planned);
-  if (!next || next.isLeaving || hasTakenOver(next, trustedFacts)) return undefined;
+  if (!next || next.isLeaving || hasTakenOver(next, former, trustedFacts)) return undefined;
   const old = hosts.filter((host) => host !== next && isOldLeader(host, former));
   // The node.conf of an old daemon differs from ours in any case.
   const isPromoted = !next.facts?.oldDaemon && next.facts?.files[NODE_CONF]?.text !== undefined;
@@ -50,9 +50,14 @@ export function planHandover(
   return { to: next.name, from: old.map(({ name }) => name), held: holds(next, old) };
 }
 
-function hasTakenOver({ name, facts }: HandoverHost, trustedFacts: TrustedFacts): boolean {
+function hasTakenOver(
+  { name, facts }: HandoverHost,
+  former: readonly string[],
+  trustedFacts: TrustedFacts,
+): boolean {
   if (facts?.oldDaemon && leads(name, facts)) return true;
-  if (facts) return isFlagged(facts, true);
+  // A leader that was replaced while no run reached it still has the flag, but follows its successor.
+  if (facts) return isFlagged(facts, true) && !former.includes(follows(name, facts) ?? name);
   return isSeenLeading(name, trustedFacts);
 }
 

@@ -2,8 +2,8 @@
 Starts the daemon on the host that was deployed as the leader.
 
 If another host has become the leader since, the daemon starts as a follower, with its coordinator
-flag (RINGRIFT_IS_COORDINATOR) off. If the fleet has a standby (a host with a copy of the leader's
-data), a new leader first restores the data. A term is the number of one period of leadership.
+flag (RINGRIFT_IS_COORDINATOR) off. If the fleet has file transfers, a new leader first takes over
+the old one's data. A term is the number of one period of leadership.
 
 Arguments: NODE NODES_FILE STATE_FOLDER INVENTORY_COPY COMMAND...
 INVENTORY_COPY is the path of the daemon's inventory file, or empty if p2p-fleet does not manage it.
@@ -119,9 +119,9 @@ def hold_lock(state: str, restores: bool = False) -> int:
 
 
 def term_to_restore(node: str, nodes_file: str, state: str) -> int | None:
-    """Returns this node's new term if it must restore the standby's data first, or else None."""
+    """Returns this node's new term if it must restore the leader's data first, or else None."""
     deployed = leader_record.assignment_in(leader_record.read_json(nodes_file))
-    if deployed is None or not tenure.has_standby(state):
+    if deployed is None or tenure.move_rules(state) is None:
         return None
     leader = leader_record.after_deployment(leader_record.load(state), deployed, node).leader
     return leader.term if leader.node == node and tenure.led(state) < leader.term else None

@@ -70,19 +70,25 @@ def is_restoring(state: str) -> bool:
     return is_locked(state, RESTORE_BYTE)
 
 
-def has_standby(state: str) -> bool:
-    """Tells whether `p2p:standby` is configured, and the file transfers that it needs are on."""
+def move_rules(state: str) -> dict[str, object] | None:
+    """Returns the rules by which this host would take over a leader's data, if transfers are on."""
     folder = os.path.dirname(state)
     rules = leader_record.read_json(os.path.join(folder, "copies.json"))
-    is_set = isinstance(rules, dict) and "standby" in rules
-    return is_set and os.path.exists(os.path.join(folder, "transfers.json"))
+    if not isinstance(rules, dict) or not os.path.exists(os.path.join(folder, "transfers.json")):
+        return None
+    return rules.get("standby")
+
+
+def has_standby(state: str) -> bool:
+    """Tells whether `p2p:standby` is configured, and the file transfers that it needs are on."""
+    return (move_rules(state) or {}).get("host") is not None
 
 
 def has_data(state: str, node: str) -> bool:
     """Tells whether a node has its data, which a new leader lacks until its restore has ended."""
     record = leader_record.load(state)
     is_new = record is not None and record.leader.node == node and led(state) < record.leader.term
-    return not (is_new and has_standby(state))
+    return not (is_new and move_rules(state) is not None)
 
 
 def tenure_of(state: str, node: str) -> Tenure:

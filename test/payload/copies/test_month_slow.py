@@ -29,7 +29,8 @@ from copies import copier, standby_move
 from copies.copy_host import Host
 from copies.copy_job import Job
 from copies.copy_rules import Rule
-from copies.standby_job import GamesJob, StandbyJob
+from copies.games_job import GamesJob
+from copies.standby_job import StandbyJob
 from forwarder.leader.tenure import Tenure
 
 DAY, KEPT_DAYS, PERCENT = 86_400, 14, 1 << 18

@@ -14,7 +14,8 @@ from copies.copy_job import Job
 from copies.copy_rules import CopyError, Rule
 from copies.copy_schedule import rule_status
 from copies.copy_space import Limit, reserve
-from copies.standby_job import GamesJob, StandbyJob
+from copies.games_job import GamesJob
+from copies.standby_job import StandbyJob
 from forwarder.leader.tenure import Tenure
 
 PERCENT, RESERVED = 1 << 20, 5
@@ -124,7 +125,7 @@ class Room(OnSmallDisk):
         self.fill(90)
         self.assertIn("past the cap", self.refusal(CHAMPION, into="data/in"))
 
-    def test_what_the_cap_refuses_is_named_and_blocks_no_confirmation_or_move(self):
+    def test_what_the_cap_refuses_is_named_and_holds_no_confirmation_nor_a_begun_move(self):
         self.fill(90)
         self.leader.write(SAMPLES, archive("samples"))
         self.leader.write(GAMES, 3)

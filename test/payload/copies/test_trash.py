@@ -16,7 +16,8 @@ from copies import copier, standby_trash
 from copies.copy_job import Job
 from copies.copy_rules import DAY, CopyError, Rule
 from copies.copy_schedule import rule_status
-from copies.standby_job import GamesJob, StandbyJob
+from copies.games_job import GamesJob
+from copies.standby_job import StandbyJob
 from copies.standby_trash import Trash
 
 GAMES_RULE = Rule("standby_games", ["data/games/*"], [], 3600, 1 << 30)
@@ -284,18 +285,23 @@ class Space(WithClock):
         self.copy(15 * DAY)
         self.assertEqual(round(before - self.percent()), 5)
 
-    def test_nothing_goes_for_games_of_which_the_leader_can_make_no_snapshot(self):
+    def test_nothing_goes_for_games_but_in_a_move_if_the_leader_can_make_a_snapshot(self):
+        def move():
+            GamesJob(self.host, GAMES_RULE, self.leader, is_move=True).run(float("inf"))
+
         self.write(SAMPLES, 2)
         self.copy()
         self.delete(SAMPLES)
         self.copy()
         self.fill(84.98)
         self.leader.write(GAMES, 5000)
+        self.copy()
         refusal = mock.Mock(side_effect=CopyError("disk", "no room at the source"))
         with mock.patch.multiple(self.leader, fetch=refusal, has_same=refusal):
-            self.copy()
+            move()
         self.assertEqual(self.kept(), [SAMPLES])
-        self.assertEqual(self.copy()["purged"]["paths"], [SAMPLES])
+        move()
+        self.assertEqual(self.fact()["purged"]["paths"], [SAMPLES])
 
     def test_the_limit_for_jobs_is_named_only_if_the_copy_passes_it(self):
         self.write(SAMPLES, 4)

@@ -23,6 +23,7 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "payload"))
 
 import leader_check
+import leader_data
 import mac_checks
 import mac_network
 import new_hosts
@@ -319,6 +320,26 @@ class Leader(unittest.TestCase):
     def test_is_not_blamed_for_busy_workers(self):
         self.assertRegex(self.watch({}, lambda _: {}), "no worker was asking")
         self.assertRegex(self.watch(SERVING, lambda _: {}), "stopped asking")
+
+
+class LeaderData(unittest.TestCase):
+    def fetch(self, output, former=("old",), flag="true", leaves_data=False):
+        rules = json.dumps({"rules": [], "standby": {"former": former}})
+        release = {"user": "team", "launch": {"environment": {"RINGRIFT_IS_COORDINATOR": flag}}}
+        folder = mock.Mock(node="studio", activate={"release": release})
+        folder.prepare = {"files": [{"path": "/opt/ringrift-p2p/paths/copies.json", "text": rules}]}
+        with mock.patch.object(shell, "run", return_value=(0, output)):
+            return leader_data.fetch(folder, leaves_data)
+
+    def test_an_obstacle_holds_the_installation_unless_the_data_may_stay(self):
+        output = 'copied a.db\n{"obstacle": "no room"}\n'
+        self.assertRaisesRegex(InstallError, "no room\n.*--leave-data", self.fetch, output)
+        self.assertRegex(self.fetch(output, leaves_data=True)[0], "has arrived: no room$")
+        self.assertRaisesRegex(InstallError, "error: broken", self.fetch, "error: broken\n")
+        self.assertEqual(self.fetch('{"obstacle": null}\n'), [])
+
+    def test_a_follower_and_a_first_leader_fetch_nothing(self):
+        self.assertEqual(self.fetch("error", flag="false") + self.fetch("error", former=()), [])
 
 
 if __name__ == "__main__":

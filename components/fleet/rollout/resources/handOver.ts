@@ -7,6 +7,7 @@
 
 import { trainingOf } from "../../../host/facts/jobs";
 import { hold } from "../../conditions/hold";
+import { DATA_NOT_COPIED } from "../../conditions/leaderData";
 import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../conditions/rolloutHolds";
 import { runProgress } from "../../resources/progress";
 import { isActivated } from "../../run/task";
@@ -63,7 +64,7 @@ async function fetchData(
   const why = await runProgress.during(wait, next.task.fetchData(probe));
   if (why === undefined) return true;
   for (const host of old) await host.postpone(hold(OLD_LEADER_WAITS, newLeaderNotReady(next.name)));
-  await next.postpone(hold(NEW_LEADER_WAITS, dataNotCopied(why)));
+  await next.postpone(hold(DATA_NOT_COPIED, dataNotCopied(why)));
   return false;
 }
 

@@ -30,7 +30,9 @@ const standby = mapping(
     keepDays: count(14, 3650).meta({
       description: "How many days the standby keeps a file after it has vanished from the leader.",
     }),
-    games: flag(false).meta({ description: "Also copy `data/games/canonical_*.db`." }),
+    games: flag(true).meta({
+      description: "Keep `data/games/canonical_*.db`, in the room that the other files leave.",
+    }),
     databases: patterns.meta({ description: "Patterns for further SQLite databases." }),
     files: patterns.meta({ description: "Patterns for further files, without generations." }),
     archives: z
@@ -54,13 +56,16 @@ const standby = mapping(
 
 export type StandbySettings = z.output<typeof standby>;
 
+/** A move of the leader copies by these settings if there is no standby. */
+export const WITHOUT_STANDBY = { ...standby.parse({ host: "none" }), host: null };
+
 const named = text(NAME, HOST).transform((host) => standby.parse({ host }));
 
 export const standbySettings = {
   standby: optional(z.union([named, standby], EITHER)).meta({
     description:
-      "The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. If it is set, moving the leader also moves the data ([docs/operate/standby.md](docs/operate/standby.md)).",
-    unset: "none; a new leader starts without the data",
+      "The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. It can replace a leader that is lost ([docs/operate/standby.md](docs/operate/standby.md)).",
+    unset: "none; a leader that is lost takes its data with it",
   }),
 };
 

@@ -13,6 +13,7 @@ import { type FleetPlan } from "../../../../hosts/plan/types";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 
 const GONE = "the marker file data/.p2p-marker is gone";
+const LEAVE = { P2P_LEAVE_DATA: "true" };
 const FRESH: StandbyCopy = {
   source: "h1",
   term: 1,
@@ -31,9 +32,6 @@ describe("a run", () => {
     stack.edit("h2", { training_enabled: false });
     const paths = { paths: { enabled: true } };
     stack.settings = { source: sourceAt(1), ...paths, standby: "h2" };
-    stack.hosts.handlers.push((_, { command }) =>
-      command.includes(" prefetch ") ? '{"obstacle": null}' : undefined,
-    );
     expect((await stack.up()).recap.light).toBe("green");
   });
 
@@ -100,10 +98,11 @@ describe("a run", () => {
   describe("names in the plan of a move, under what cannot be undone,", () => {
     const missing = { files: 1, paths: ["data/games/a.db"], error: "no room" };
     const parts = [{ kind: "games" as const, ageSeconds: 7200, bytes: 4096, missing }];
-    const planOf = async (leader: string) => {
-      stack.settings["standby"] = { host: "h2", games: true };
+    const planOf = async (leader: string, variables = {}) => {
       stack.leader = leader;
-      return /Cannot be undone: (.*?) Restarts:/.exec((await stack.preview()).said)?.[1];
+      return (
+        /Cannot be undone: (.*?) Restarts:/.exec((await stack.preview(variables)).said)?.[1] ?? ""
+      );
     };
 
     it("nothing if the copy is whole", async () => {
@@ -111,10 +110,12 @@ describe("a run", () => {
       expect(await planOf("h2")).not.toContain("h2");
     });
 
-    it("what the standby lacks, which holds no move", async () => {
+    it("what the standby lacks, but only with --leave-data, since it holds the move otherwise", async () => {
       report(undefined, { parts });
-      expect(await planOf("h2")).toMatch(/games stay behind on h1.* data\/games\/a.db \(no room\)/);
-      expect((await stack.up()).recap.leader?.leaders).toEqual(["h2"]);
+      const lacks = "the standby lacks games: data/games/a.db (no room)";
+      expect(await planOf("h2")).not.toContain(lacks);
+      expect((await stack.preview()).said).toContain(`held if the data does not arrive: ${lacks}`);
+      expect(await planOf("h2", LEAVE)).toContain(`may stay behind on h1: ${lacks}`);
     });
 
     it("the age of each part, or that all stays, after a loss", async () => {
@@ -131,7 +132,7 @@ describe("a run", () => {
       const reported = stack.hosts.moreFacts;
       const disk = [{ path: "/", freeBytes, totalBytes: 10_000, hasStore: true }];
       stack.hosts.moreFacts = (name, facts) => (name === "h3" ? { disk } : reported(name, facts));
-      expect(await planOf("h3")).toContain(text);
+      expect(await planOf("h3", LEAVE)).toContain(text);
     });
   });
 
@@ -152,13 +153,12 @@ describe("a run", () => {
     expect((await stack.preview()).recap.reasons.join()).toMatch(/h2 is not ready .* 20 min old/);
   });
 
-  it("says in the preview of a move what follows if games stay behind", async () => {
-    const warning = "games stay behind, so the next export on h2 replaces the training files";
-    expect((await stack.preview()).said).not.toContain("games stay behind");
+  it("says that games stay behind only if the standby keeps none and the leader gives none", async () => {
+    stack.settings["standby"] = { host: "h2", games: false };
     stack.leader = "h2";
-    expect((await stack.preview()).said).toContain(warning);
-    stack.settings["standby"] = { host: "h2", games: true };
     expect((await stack.preview()).said).not.toContain("games stay behind");
+    report(GONE, {});
+    expect((await stack.preview()).said).toContain("games stay behind");
   });
 });
 

@@ -24,6 +24,7 @@ import {
   run,
   start,
   starter,
+  succeed,
 } from "./standbyNodes";
 
 jest.setTimeout(300_000);
@@ -47,7 +48,7 @@ it("keeps the good copy of a leader that is damaged and then emptied, and restor
   add(l, 1, GAMES);
   l.write(MODEL, "promoted");
   add(s, 3);
-  configure(s, []);
+  configure(s, [], { games: false });
   s.start();
   const first = await passes(s);
   // Nothing has changed, and the copy is confirmed all the same.
@@ -68,7 +69,7 @@ it("keeps the good copy of a leader that is damaged and then emptied, and restor
   expect(await passes(s)).toEqual(confirmed);
 
   await l.forwarder.kill("SIGKILL");
-  configure(s, ["l"]);
+  configure(s, ["l"], { games: false });
   nodes.assign("s", 2, ["s"]);
   expect(await start(s)).toMatchObject({ code: 0, stdout: "10\n" });
   expect(report(s)).toMatchObject({
@@ -102,7 +103,7 @@ signal.signal(signal.SIGTERM, lambda *_: time.sleep(2) or exec(sys.argv[3], {}))
   add(l, 4);
   add(l, 2, GAMES);
   l.write(MODEL, "promoted");
-  configure(n, ["l"], { games: true });
+  succeed(n, ["l"]);
   nodes.assign("n", 2, ["n"]);
 
   const prefetch = () => run(join(n.folder, "copier.py"), "prefetch", "l");
@@ -119,9 +120,10 @@ signal.signal(signal.SIGTERM, lambda *_: time.sleep(2) or exec(sys.argv[3], {}))
   add(n, 2);
   configure(l, ["n"], { maxDatabase: "1K" });
   nodes.assign("l", 3, ["l", "n"]);
-  const refused = await start(l);
-  expect(refused).toMatchObject({ code: 1, stdout: "" });
-  expect(refused.stderr).toContain("error: the last copy from n failed, and no other is fresh");
+  // Nobody leads by now, so a file that does not arrive holds nothing.
+  const lacking = await run(join(l.folder, "copier.py"), "prefetch");
+  expect(lacking.stderr).toContain("larger than maxDatabase");
+  expect(lacking.stdout).toBe('{"obstacle": null}\n');
   configure(l, ["n"]);
   expect(await start(l)).toMatchObject({ code: 0, stdout: "7\n" });
   expect(rows(l, `${String(report(l)["replaced"])}/${ELO}`)).toBe(5);
@@ -189,7 +191,7 @@ it("tells the other voters its account, which is how a self-managed standby is s
   const { l, s } = (await startNodes("l", "s")).all;
   add(l, 10);
   l.write(MODEL, "");
-  configure(s, []);
+  configure(s, [], { games: false });
   s.start();
   const probe = `import json, sys; sys.path.insert(0, sys.argv[1])
 from agent.facts import forwarder_status as status

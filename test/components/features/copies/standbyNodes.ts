@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { renderRules } from "../../../../components/features/copies/part";
-import { standbyRules } from "../../../../components/features/copies/standbyRules";
+import { standbyRules, successorRules } from "../../../../components/features/copies/standbyRules";
 import { starterProgram } from "../../../../components/fleet/leader/part";
 import { type CopyRules } from "../../../../components/fleet/settings/features/copies";
 import { standbySettings } from "../../../../components/fleet/settings/features/standby";
@@ -44,6 +44,15 @@ export function configure(node: Node, former: string[], more = {}, rules: CopyRu
   const games = standby.games && { ...standby.games, interval: 1 };
   const text = renderRules(host, rules, { ...standby, games });
   write(join(node.folder, "copies.json"), text ?? "");
+}
+
+/** Gives a node the rules of a new leader in a fleet without a standby. */
+export function succeed(node: Node, former: string[]): void {
+  const host = { name: node.forwarder.name, coordinator: true, trains: false };
+  write(
+    join(node.folder, "copies.json"),
+    renderRules(host, {}, successorRules(null, former)) ?? "",
+  );
 }
 
 export function run(...argv: string[]): Promise<{ code: unknown; stdout: string; stderr: string }> {

@@ -32,7 +32,7 @@ const COPY: StandbyCopy = {
 describe("the setting", () => {
   it("is a name or a mapping, and off by default", () => {
     expect(read({ host: "b" }).settings.standby).toEqual(STANDBY);
-    expect(STANDBY).toMatchObject({ host: "b", games: false, maxAge: 600 });
+    expect(STANDBY).toMatchObject({ host: "b", games: true, maxAge: 600 });
     expect(read("")).toMatchObject({ settings: { standby: null }, mistakes: [], missing: [] });
   });
 
@@ -108,6 +108,8 @@ describe("the copy", () => {
     expect(describeMove("a", "b", STANDBY, COPY)).toContain("its copy of a's data is 40 s old");
     expect(describeMove("a", "b", STANDBY, null)).toContain("could not be asked");
     expect(describeMove("a", "c", STANDBY, null)).toContain("only the standby b has them");
-    expect(describeMove("a", "b", null, null)).toContain("and games stay behind on a");
+    expect(describeMove("a", "b", null, null)).toContain(
+      "and games from a. If a is down, they stay behind",
+    );
   });
 });

@@ -1,0 +1,90 @@
+"""
+The standby keeps the leader's games only in the room that its other files do not need. This refuses
+games that would take that room, and gives it back when those files grow.
+Example: 10 GB are left below the cap, and the largest training file has 3 GB. A games database of
+8 GB is refused, because that file's next version would not fit beside it.
+Rules: components/features/copies/README.md
+"""
+
+from __future__ import annotations
+
+import os
+from typing import Callable
+
+from copies.copy_host import log
+from copies.copy_rules import CopyError, size_text
+from copies.copy_space import CAP_PERCENT, space_below_cap
+from copies.standby_manifest import Manifest
+from copies.standby_retention import GAMES, has_halved, purgeable
+from copies.standby_spares import spares
+from copies.standby_store import Store, remove
+from copies.standby_trash import Trash, bytes_freed
+from forwarder.transfers.transfer_listing import Entry
+
+NO_ROOM = f"the other files need the room below the cap of {CAP_PERCENT} %; free some space"
+
+
+def sizes_in(manifest: Manifest) -> dict[str, int]:
+    files = {path: manifest.object_of(item) for path, item in manifest.files.items()}
+    return {path: os.path.getsize(file) for path, file in files.items() if os.path.exists(file)}
+
+
+def shortfall(store: Store, needed: int) -> int:
+    """Returns how many of these bytes would pass the cap, even without the spare copies."""
+    excess = needed - space_below_cap(store.folder)
+    return excess - bytes_freed(one.file for one in spares(store)) if excess > 0 else excess
+
+
+def require_room_for_games(store: Store, entry: Entry) -> None:
+    """Raises CopyError unless any other file can still be replaced once these games are here."""
+    sizes = sizes_in(Manifest(store))
+    largest = max((size for path, size in sizes.items() if not path.startswith(GAMES)), default=0)
+    # The earlier version of these games stays until the new one has arrived.
+    if shortfall(store, entry.size + max(0, largest - sizes.get(entry.path, 0))) > 0:
+        raise CopyError("disk", f"{size_text(entry.size)} more do not fit: {NO_ROOM}")
+
+
+def room_needed(entries: list[Entry], held: dict[str, int], most: int) -> int:
+    """Returns the room that these files take to arrive one by one, without those beyond `most`."""
+    growth = peak = 0
+    for entry in entries:
+        if growth + entry.size <= most:
+            peak = max(peak, growth + entry.size)
+            growth += entry.size - held.get(entry.path, 0)
+    return peak
+
+
+def make_room(store: Store, entries: list[Entry], list_games: Callable[[], list[Entry]]) -> None:
+    """
+    Drops games from the copy until these files fit. It drops only games that the leader still has,
+    so never a last copy. Call it with the store's lock.
+    """
+    if not entries or shortfall(store, sum(one.size for one in entries)) <= 0:
+        return
+    manifest = Manifest(store)
+    held = sizes_in(manifest)
+    if not manifest.is_current or not any(path.startswith(GAMES) for path in held):
+        return
+    games = {
+        one.path: held[one.path]
+        for one in list_games()
+        if one.path in held and not has_halved(one.size, held[one.path])
+    }
+    room = space_below_cap(store.folder) + bytes_freed(one.file for one in spares(store))
+    kept = sum(group[0].size for group in purgeable(Trash(store).files))
+    missing = room_needed(entries, held, room + sum(games.values()) + kept) - room
+    while missing > 0 and games:
+        sufficient = [path for path in games if games[path] >= missing]
+        path = min(sufficient, key=games.__getitem__, default=max(games, key=games.__getitem__))
+        missing -= games.pop(path)
+        drop(store, manifest, path)
+
+
+def drop(store: Store, manifest: Manifest, path: str) -> None:
+    """Removes games from the copy as missing, and not as deleted by the leader."""
+    del manifest.files[path]
+    coverage = manifest.coverage.setdefault("games", {"at": None, "bytes": 0, "missing": {}})
+    coverage["at"], coverage["missing"][path] = None, f"{path}: {NO_ROOM}"
+    manifest.save()
+    remove(os.path.join(store.latest, path))
+    log(f"{path} is no longer kept: {NO_ROOM}")

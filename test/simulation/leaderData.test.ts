@@ -1,0 +1,130 @@
+/** What a run does about the data when it moves the leader. test/e2e/leaderData.test.ts moves real files. */
+
+import { whyRunHolds } from "../../cli/mac/holds";
+import { RULES } from "../../components/features/copies/part";
+import { type Facts } from "../../components/host/facts";
+import { leads } from "../../lab/simulation/host";
+import { SimulatedStack, withoutWaiting } from "./stack";
+
+withoutWaiting();
+
+const NO_ROOM = "data/games/canonical_a.db: 9.0 GiB more would pass the cap";
+let stack: SimulatedStack;
+/** The hosts that were asked to fetch, each with the daemons that had restarted by then. */
+let fetches: string[];
+let fetch: () => string | null;
+
+const flagged = () => stack.hosts.all().flatMap((host) => (leads(host) ? host.name : []));
+const rulesOf = (name: string) =>
+  (JSON.parse(stack.hosts.host(name).text(RULES) ?? "") as { standby?: object }).standby;
+
+beforeEach(async () => {
+  stack = new SimulatedStack(["h1", "h2", "h3"]);
+  [fetches, fetch] = [[], () => null];
+  stack.hosts.handlers.push(({ name }, { command }) => {
+    if (!command.includes(" prefetch ")) return undefined;
+    fetches.push([name, ...stack.hosts.started.filter((one) => one !== "h3")].join());
+    return JSON.stringify({ obstacle: fetch() });
+  });
+  await stack.up();
+  stack.leader = "h2";
+});
+
+it.each([undefined, { host: "h3", games: false }])(
+  "fetches the games before either daemon restarts, with the standby %j",
+  async (standby) => {
+    if (standby) stack.settings["standby"] = standby;
+    expect((await stack.preview()).said).not.toContain("stay behind");
+    expect((await stack.up()).recap.light).toBe("green");
+    expect([fetches, flagged()]).toEqual([["h2"], ["h2"]]);
+    const games = { files: ["data/games/canonical_*.db"] };
+    expect(rulesOf("h2")).toMatchObject({ former: ["h1"], games });
+  },
+);
+
+it("is held in every run while something does not fit, until --leave-data", async () => {
+  fetch = () => NO_ROOM;
+  for (const { recap, said } of [await stack.up(), await stack.up()]) {
+    expect(recap.conditions?.map(({ code }) => code)).toContain("data-not-copied");
+    expect(said).toContain(NO_ROOM);
+    expect(said).toMatch(/Next:.*(--leave-data|P2P_LEAVE_DATA)/);
+  }
+  expect(flagged()).toEqual(["h1"]);
+  expect((await stack.up({ P2P_LEAVE_DATA: "true" })).said).toContain(`has arrived: ${NO_ROOM}`);
+  expect([fetches.length, flagged()]).toEqual([3, ["h2"]]);
+});
+
+it("is not held by a leader that stops during the fetch", async () => {
+  fetch = () => (stack.hosts.faults.set("h1", "stopped"), NO_ROOM);
+  await stack.up();
+  expect(flagged()).toContain("h2");
+});
+
+it.each<[string, () => void, number]>([
+  ["whose daemon is down", () => stack.hosts.faults.set("h1", "stopped"), 1],
+  ["that is off", () => stack.hosts.faults.set("h1", "off"), 0],
+  ["without transfers", () => (stack.settings["transfers"] = "off"), 0],
+])("is not held by a leader %s", async (_, change, count) => {
+  fetch = () => NO_ROOM;
+  change();
+  await stack.up();
+  expect([fetches.length, flagged().includes("h2")]).toEqual([count, true]);
+});
+
+it("fetches nothing from a retired leader, and says so in the plan", async () => {
+  stack.edit("h1", { status: "retired" });
+  stack.voters = ["h2", "h3"];
+  expect((await stack.preview()).said).toMatch(/h1 has left the fleet, so ratings.* stay behind/);
+  await stack.up();
+  expect(fetches).toEqual([]);
+});
+
+it("finds the old leader after the stack's state was lost", async () => {
+  stack.outputs = {};
+  fetch = () => NO_ROOM;
+  await stack.up();
+  expect(flagged()).toEqual(["h1"]);
+});
+
+it("remembers the leader with the data if its successor never led", async () => {
+  stack.hosts.faults.set("h1", "stopped").set("h2", "off");
+  await stack.up();
+  stack.hosts.faults.delete("h2");
+  stack.leader = "h3";
+  await stack.up();
+  expect(rulesOf("h3")).toMatchObject({ former: expect.arrayContaining(["h1"]) as unknown });
+});
+
+it("holds the move back to a replaced leader that still has its flag", async () => {
+  stack.hosts.faults.set("h1", "off");
+  await stack.up();
+  stack.hosts.faults.clear();
+  // Its forwarder has restarted it as a follower.
+  stack.hosts.moreFacts = (name, { health, status, release }) =>
+    name === "h1"
+      ? ({
+          health: { ...health, role: "follower", leaderId: "h2" },
+          status: { ...status, role: "follower", leaderId: "h2", effectiveLeaderId: "h2" },
+          release: { ...release, runs: false },
+        } as Partial<Facts>)
+      : {};
+  stack.leader = "h1";
+  fetch = () => NO_ROOM;
+  await stack.up();
+  expect(fetches).toEqual(["h1"]);
+  expect(stack.hosts.started).not.toContain("h2");
+});
+
+it("does not ask for the new folder of a self-managed leader while its move is held", async () => {
+  stack.edit("h1", { p2p_managed: false });
+  const h1 = { active: "direct", up: ["direct"], down: {}, daemon: "up", folder: "old" };
+  stack.hosts.moreFacts = (_, { paths }) => ({ paths: paths && { ...paths, watched: { h1 } } });
+  fetch = () => NO_ROOM;
+  const { recap, said } = await stack.up();
+  expect(flagged()).toEqual(["h1"]);
+  expect(said).not.toContain("--format node");
+  expect(whyRunHolds("h1", recap, [])).toMatch(/^it has to lead until h2/);
+  fetch = () => null;
+  expect((await stack.up()).said).toContain("--format node");
+  expect(flagged()).toContain("h2");
+});
