@@ -74,9 +74,12 @@ it.each<[string, () => void, number]>([
 it("fetches nothing from a retired leader, and says so in the plan", async () => {
   stack.edit("h1", { status: "retired" });
   stack.voters = ["h2", "h3"];
-  expect((await stack.preview()).said).toMatch(/h1 has left the fleet, so ratings.* stay behind/);
-  await stack.up();
-  expect(fetches).toEqual([]);
+  // Two voters have no vote to spare.
+  const anyway = { P2P_ALLOW_QUORUM_LOSS: "true" };
+  const { said } = await stack.preview(anyway);
+  expect(said).toMatch(/h1 has left the fleet, so ratings.* stay behind/);
+  await stack.up(anyway);
+  expect([fetches, flagged()]).toEqual([[], ["h2"]]);
 });
 
 it("finds the old leader after the stack's state was lost", async () => {
