@@ -98,7 +98,6 @@ class StandbyJob(StoreJob):
     def run_locked(self, store: Store, deadline: float = float("inf")) -> bool:
         """Syncs once, under the caller's lock. Returns False if the next sync is due at once."""
         began, old_failures, previous_listing_at = time.time(), dict(self.failures), self.checked_at
-        store.recount()
         pending = self.compare()
         on_time, checked_dbs = True, None
         # compare() advances `checked_at` only if the leader has sent a usable file listing.

@@ -47,7 +47,7 @@ class Manifest:
     """Reads and edits a store's manifest. Use it only with the store's lock."""
 
     def __init__(self, store: Store) -> None:
-        self._store, self._file = store, store.folder + "/manifest.json"
+        self._store, self._file = store, store.manifest
         self._objects = store.folder + "/objects"
         stored = data_marks.read(self._file)
         # The source node, term and time are those of the sync that last confirmed the manifest.
@@ -61,9 +61,7 @@ class Manifest:
             if one["term"] > store.record.get("restoredTerm", -1)
         }
         self.deleted: list[str] = stored.get("deleted", [])  # Paths deleted by a leader, in order.
-        # Versions up to 0.6.0 recorded only the missing files, without categories.
-        legacy = {"at": None, "bytes": 0, "missing": stored.get("older", {})}
-        self.coverage: dict[str, Coverage] = stored.get("parts", {"other": legacy})
+        self.coverage: dict[str, Coverage] = stored.get("parts", {})
         # `has_inherited` is true if the source took its ratings over from an earlier leader.
         self.has_inherited: bool = stored.get("hasInherited", False)
         # `lost` has the paths that predate a data loss on the leader, which go to the trash when
@@ -163,7 +161,7 @@ class Manifest:
         os.makedirs(self._objects, exist_ok=True)
         atomic.flush(self._objects)
         files = {path: item._asdict() for path, item in self.files.items()}
-        more = {"deleted": self.deleted, "older": self.missing, "hasInherited": self.has_inherited}
+        more = {"deleted": self.deleted, "hasInherited": self.has_inherited}
         head = {"source": self.source, "term": self.term, "at": self.confirmed_at}
         contents = {"files": files, "parts": self.coverage, "lost": self.lost}
         data_marks.write(self._file, {**head, **contents, **more})

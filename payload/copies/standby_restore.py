@@ -50,7 +50,6 @@ class Restore:
         self.own_games: dict[str, str] = {}  # Why each local game database was not replaced.
         self._received = received_positions(self._service)
         self.manifest = Manifest(store)
-        store.recount()
         if not self.manifest.is_current:
             self.manifest.rebuild(self._small_dbs)
             self.manifest.retain_dropped(self._permanent, [])

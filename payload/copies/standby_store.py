@@ -36,7 +36,7 @@ class Database(NamedTuple):
     """Describes a database of the current generation."""
 
     term: int
-    rows: int  # The number of ratings. Version 0.4.0 counted the rows of all tables.
+    rows: int  # The number of ratings.
     stamp: str | None
 
 
@@ -120,6 +120,7 @@ class Store:
         self.folder = os.path.join(service, STORE)
         self.latest = os.path.join(service, LATEST)
         self.generations = os.path.join(self.folder, "generations")
+        self.manifest = os.path.join(self.folder, "manifest.json")
         self.load()
 
     def load(self) -> None:
@@ -132,7 +133,7 @@ class Store:
 
     @contextlib.contextmanager
     def locked(self, timeout: float = float("inf")) -> Iterator[None]:
-        """Lets one sync run at a time. After `timeout` seconds, it goes on without the lock."""
+        """Opens the store for one sync at a time. After `timeout` seconds, it does without lock."""
         os.makedirs(self.generations, exist_ok=True)
         deadline = time.monotonic() + timeout
         with open(self.folder + "/.lock", "ab") as lock:
@@ -143,6 +144,7 @@ class Store:
                 except BlockingIOError:
                     time.sleep(0.1)
             self.load()
+            upgrade(self)
             yield
 
     @property
@@ -181,17 +183,6 @@ class Store:
 
     def databases(self) -> dict[str, Database]:
         return {path: Database(*one) for path, one in self.record.get("databases", {}).items()}
-
-    def recount(self) -> None:
-        """Migrates a record of 0.4.0, which counted the rows of all tables, not only ratings."""
-        generation = self.record.get("generation")
-        if generation == self.record.get("counted"):
-            return
-        databases = self.databases()
-        for path, one in databases.items():
-            with contextlib.suppress(CopyError):
-                databases[path] = one._replace(rows=count_ratings(self.current(path)))
-        self.update({"databases": databases, "counted": generation})
 
     def versions(self, path: str) -> list[str]:
         """Returns a database's file in each generation that has one, the latest first."""
@@ -256,3 +247,20 @@ class Store:
     def _names(self) -> list[str]:
         names = os.listdir(self.generations)
         return sorted(name for name in names if name[:9].isdigit() and name[9:10] == "-")
+
+
+def upgrade(store: Store) -> None:
+    """Rewrites what earlier versions have stored, so that the other modules know one shape."""
+    # Version 0.4.0 counted the rows of all tables, and not only the ratings.
+    generation = store.record.get("generation")
+    if generation != store.record.get("counted"):
+        databases = store.databases()
+        for path, one in databases.items():
+            with contextlib.suppress(CopyError):
+                databases[path] = one._replace(rows=count_ratings(store.current(path)))
+        store.update({"databases": databases, "counted": generation})
+    # Up to 0.6.0, the manifest listed the missing files without their categories.
+    manifest = data_marks.read(store.manifest)
+    if manifest and "parts" not in manifest:
+        other = {"at": None, "bytes": 0, "missing": manifest.pop("older", {})}
+        data_marks.write(store.manifest, {**manifest, "parts": {"other": other}})
