@@ -252,8 +252,8 @@ const rules = {
 
   // This rule concerns the stack's settings file instead of the inventory.
   "setting-outside-config": {
-    severity: "warning",
-    rule: "In `Pulumi.<stack>.yaml` and `Pulumi.yaml`, every `p2p:` setting is below `config:`; Pulumi ignores a setting outside `config:`, or one without its prefix.",
+    severity: "error",
+    rule: "In `Pulumi.<stack>.yaml` and `Pulumi.yaml`, every `p2p:` setting is below `config:`; Pulumi ignores a setting outside `config:`, or one without its prefix, so the run is refused.",
   },
 } as const satisfies Record<string, Rule>;
 

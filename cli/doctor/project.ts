@@ -124,7 +124,7 @@ export function checkSettings(stack: string): SettingsChecks {
 const orElse = (checks: Check[], fine: Check): Check[] => (checks.length > 0 ? checks : [fine]);
 
 function straySetting({ file, path, message, hint }: Finding): Check {
-  return warning("settings", `${file}: ${path} ${message}`, hint ?? "correct the file");
+  return failed("settings", `${file}: ${path} ${message}`, hint ?? "correct the file");
 }
 
 function missingSecret(text: string, values: SettingTexts, stack: string): Check {

@@ -144,7 +144,7 @@ it("reports a missing stack without writing to the backend, and a setting outsid
   mkdirSync(join(folder, "other"));
   write("Pulumi.prod.yaml", `${sound}p2p:limit: a\n`);
   const { faults, of } = await doctor({ PULUMI_BACKEND_URL: `file://${folder}/other` });
-  expect(faults).toEqual(["failed stack", "warning settings"]);
+  expect(faults).toEqual(["failed stack", "failed settings"]);
   expect(of("stack")?.fix).toContain("npx fleet secrets --create-stack --stack prod");
   expect(of("settings")?.message).toContain("p2p:limit is outside config:");
   expect(readdirSync(join(folder, "other"))).toEqual([]);

@@ -264,9 +264,9 @@ describe("fleet init", () => {
     const text = `${read("Pulumi.prod.yaml")}p2p:limit: node-1\n`;
     writeFileSync(join(folder, "Pulumi.prod.yaml"), text);
     const { code, stdout } = await fleet(["check", "--json"], "", folder);
-    expect(code).toBe(0);
+    expect(code).toBe(1);
     expect((JSON.parse(stdout) as { findings: object[] }).findings[0]).toMatchObject({
-      severity: "warning",
+      severity: "error",
       code: "setting-outside-config",
       file: "Pulumi.prod.yaml",
       path: "p2p:limit",

@@ -173,10 +173,12 @@ describe("a new project on the real CLI", () => {
     expect(pulumi("config", "get", "p2p:limit").stdout).toBe("node-1\n");
   });
 
-  it("warns in a run of a setting outside config:, and keeps that line", async () => {
+  it("refuses a run with a setting outside config:, and keeps that line", async () => {
     const text = `${read()}p2p:takeover: true\n`;
     writeFileSync(file, text);
-    const { stdout, stderr } = pulumi("preview");
+    const { status, stdout, stderr } = pulumi("preview");
+    expect(status).not.toBe(0);
+    expect(stdout + stderr).toContain("Nothing was changed.");
     expect(stdout + stderr).toMatch(/Pulumi.prod.yaml:\d+:1 p2p:takeover: is outside config:/);
     expect([(await secrets()).code, read()]).toEqual([2, text]);
   });

@@ -1,14 +1,16 @@
-/** Warns of settings that Pulumi ignores. The run goes on, as it did in versions that did not notice them. */
+/** Refuses a run whose settings Pulumi ignores in part. The run would undo whatever these settings have set up. */
 
-import { getStack, log } from "@pulumi/pulumi";
+import { getStack, RunError } from "@pulumi/pulumi";
 import { formatFinding } from "../../../hosts/finding";
 import { outsideConfigOf } from "../settings/outsideConfig";
 
 /**
- * Logs a warning for each such setting of the current stack.
  * @param folder the folder that has Pulumi.yaml
+ * @throws RunError with every such setting of the current stack
  */
-export function warnOfOutsideConfig(folder: string): void {
-  for (const finding of outsideConfigOf(folder, getStack()))
-    void log.warn(`${formatFinding(finding)}; ${finding.hint}`);
+export function refuseOutsideConfig(folder: string): void {
+  const lines = outsideConfigOf(folder, getStack()).map(
+    (finding) => `${formatFinding(finding)}; ${finding.hint}`,
+  );
+  if (lines.length > 0) throw new RunError([...lines, "Nothing was changed."].join("\n"));
 }

@@ -6,7 +6,7 @@ import { stringify } from "yaml";
 import { type ConfigSource } from "../run/fleetConfig";
 import { settingValue } from "../settings/fleetSettings";
 import { SECRETS } from "../settings/secrets";
-import { warnOfOutsideConfig } from "./outsideConfig";
+import { refuseOutsideConfig } from "./outsideConfig";
 import { internalsOf, isConfigSecret } from "./sdk";
 
 export type Arguments = Readonly<Record<string, unknown>>;
@@ -29,10 +29,10 @@ export function stackSource(): ConfigSource {
   };
 }
 
-/** Returns `stackSource()`, and warns of each `p2p:` setting in the stack's file that Pulumi ignores. */
+/** Returns `stackSource()`, unless the stack's file has a `p2p:` setting that Pulumi ignores. */
 export function checkedStackSource(): ConfigSource {
   const folder = pulumi.getRootDirectory();
-  if (isAbsolute(folder)) warnOfOutsideConfig(folder);
+  if (isAbsolute(folder)) refuseOutsideConfig(folder);
   return stackSource();
 }
 

@@ -38,7 +38,7 @@ function besideConfig(parsed: ParsedFile): Finding[] {
     /^p2p(:|$)/.test(key)
       ? {
           message: "is outside config:, so it has no effect",
-          hint: "move it below config:, indented by two spaces",
+          hint: "move it below config:, indented by two spaces, or delete it",
         }
       : undefined,
   );
@@ -49,7 +49,10 @@ function settingsOfProject(parsed: ParsedFile, project: string): Finding[] {
   return findKeys(parsed, ["config"], (key) => {
     const name = key.replace(`${project}:`, "");
     return [...Object.keys(SETTINGS.shape), ...SECRETS].includes(name)
-      ? { message: "lacks the prefix p2p:, so it has no effect", hint: `rename it to p2p:${name}` }
+      ? {
+          message: "lacks the prefix p2p:, so it has no effect",
+          hint: `rename it to p2p:${name}, or delete it`,
+        }
       : undefined;
   });
 }
