@@ -7,11 +7,9 @@ import {
   countDiagnosed,
   idsOf,
   MEND_TOGETHER,
-  OLD_PATCH_HARM,
-  OLD_PATCH_REMEDY,
   whyUnmended,
 } from "../../components/ringrift/advice";
-import { type Fault, OLD_PATCH } from "../../components/ringrift/faults";
+import { type Fault } from "../../components/ringrift/faults";
 import { type Check, reasonOf, skipped, warning } from "./check";
 import { lastOutputs } from "./lastRuns";
 import { type PulumiCall } from "./pulumiCall";
@@ -29,16 +27,13 @@ export async function checkCode(
     return [skipped("code", `needs the stack's last run: ${reasonOf(error)}`)];
   }
   const groups = faultyCode(rememberedCheckouts(outputs));
-  const { edits, withheld, diagnosed, hasOldPatch } = adviceFor(
-    groups.flatMap(({ faults }) => faults),
-  );
+  const { edits, withheld, diagnosed } = adviceFor(groups.flatMap(({ faults }) => faults));
   const had = (ids: readonly string[], what: string, fix: string): Check =>
     warning("code", `at the last up, ${describeCode(groups, ids)} had ${what}`, fix);
   const hadFault = ({ id, consequence }: Fault, fix: string): Check =>
     had([id], `the fault ${id}. ${consequence}`, fix);
   const diagnosis = `${countDiagnosed(diagnosed)}: ${idsOf(diagnosed).join(", ")}`;
   return [
-    ...(hasOldPatch ? [had([OLD_PATCH], OLD_PATCH_HARM, OLD_PATCH_REMEDY)] : []),
     ...edits.map((fault) => hadFault(fault, `in ${fault.file}: ${fault.edit.text}`)),
     ...withheld.map((fault) => hadFault(fault, whyUnmended([fault]))),
     ...(diagnosed.length > 0 ? [had(idsOf(diagnosed), diagnosis, MEND_TOGETHER)] : []),

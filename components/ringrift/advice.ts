@@ -1,6 +1,6 @@
 /** What we advise for the faults of a checkout. The recap, `fleet doctor`, the rehearsal and the manual share it. Pure. */
 
-import { type Edit, type Fault, FAULTS, OLD_PATCH, RATING_SCAN } from "./faults";
+import { type Edit, type Fault, FAULTS, RATING_SCAN } from "./faults";
 
 export const FAULTS_PAGE = "docs/troubleshoot/ringrift.md";
 
@@ -13,7 +13,6 @@ export interface AdvisedEdits {
   readonly withheld: readonly EditableFault[];
   /** The faults of evaluation and promotion, for which we have no edit. */
   readonly diagnosed: readonly Fault[];
-  readonly hasOldPatch: boolean;
 }
 
 /** @param ids what `FAULT_SIGNS` has found in a checkout */
@@ -25,7 +24,6 @@ export function adviceFor(ids: readonly string[]): AdvisedEdits {
     edits: editable.filter((fault) => !withheld.includes(fault)),
     withheld,
     diagnosed: found.filter(({ edit }) => edit === undefined),
-    hasOldPatch: ids.includes(OLD_PATCH),
   };
 }
 
@@ -42,8 +40,3 @@ export function countDiagnosed({ length }: readonly Fault[]): string {
 }
 
 export const MEND_TOGETHER = `such faults have to be mended together; see ${FAULTS_PAGE}`;
-
-export const OLD_PATCH_HARM =
-  "the patch of p2p-fleet 0.5.0, with which chance decides who becomes champion, and no model for three or four players is promoted";
-
-export const OLD_PATCH_REMEDY = `revert that whole patch, although this brings back the fault ${RATING_SCAN}; see ${FAULTS_PAGE}`;

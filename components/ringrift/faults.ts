@@ -39,8 +39,6 @@ export interface Fault extends Sign {
 export const WRONG_FILE = "wrong-file";
 /** While the code has this fault, every candidate that arrives may be promoted unplayed. */
 export const RATING_SCAN = "rating-scan";
-/** The ID under which code is reported that has the patch of 0.5.0. */
-export const OLD_PATCH = "patch-0.5.0";
 
 const WORKER = "scripts/p2p/work_executors/gauntlet_executor.py";
 const EVALUATOR = "app/coordination/evaluation_daemon.py";
@@ -226,18 +224,9 @@ export const FAULTS: readonly Fault[] = [
   },
 ];
 
-/** The patch of 0.5.0 may have been applied in part, so its trace in any one of these files is enough. */
-const OLD_PATCH_TRACES = {
-  [WORKER]: String.raw`models/gauntlet_job_\{work_id\}_`,
-  [EVALUATOR]: String.raw`kept = store / hashlib\.sha256\(content\)`,
-  [PROMOTER]: String.raw`# A rating belongs to a name|effective_min_elo > 0\s+and not self\.config\.head_to_head_enabled|\.pop\("CANONICAL", None\)\s+cached_result`,
-  [ROUTER]: String.raw`"loop_router" if sys\.argv`,
-  [GAUNTLET]: "a_is_alone = index % 2",
-  [CONTROLLER]: String.raw`notifier = Thread\(target=self\._notify_promotion`,
-};
-
 /** Every probe looks for these signs. They are in no specification, so a change of the table changes no host. */
-export const FAULT_SIGNS: readonly Sign[] = [
-  ...FAULTS.map(({ id, file, sign }) => ({ id, file, sign })),
-  ...Object.entries(OLD_PATCH_TRACES).map(([file, sign]) => ({ id: OLD_PATCH, file, sign })),
-];
+export const FAULT_SIGNS: readonly Sign[] = FAULTS.map(({ id, file, sign }) => ({
+  id,
+  file,
+  sign,
+}));

@@ -90,7 +90,6 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsal> {
       seconds: Math.round((performance.now() - began) / 1000),
       links,
       faults: found.map((fault) => describeFault(fault, advice, applied.includes(fault.id))),
-      hasOldPatch: advice.hasOldPatch,
       smaller: isReal ? SMALLER.real : SMALLER.standIn,
     };
   } finally {

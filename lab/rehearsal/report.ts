@@ -6,8 +6,6 @@ import {
   countDiagnosed,
   idsOf,
   MEND_TOGETHER,
-  OLD_PATCH_HARM,
-  OLD_PATCH_REMEDY,
   whyUnmended,
 } from "../../components/ringrift/advice";
 import { type Fault } from "../../components/ringrift/faults";
@@ -42,8 +40,6 @@ export interface Rehearsal {
   readonly seconds: number;
   readonly links: readonly LinkResult[];
   readonly faults: readonly FaultResult[];
-  /** Whether the checkout has the patch of 0.5.0. */
-  readonly hasOldPatch: boolean;
   /** What was replaced, made small or overruled. */
   readonly smaller: readonly string[];
 }
@@ -101,10 +97,9 @@ export function renderLink({ round, link, state, seconds, text, faults }: LinkRe
   return `${word.padEnd(8)}${name.padEnd(25)}${time.padStart(5)}  ${escapeControls(text)}${known}`;
 }
 
-/** Returns a sentence each for the patch of 0.5.0, the withheld edits and the diagnosis, where they apply. */
-export function renderCautions({ hasOldPatch, withheld, diagnosed }: AdvisedEdits): string[] {
+/** Returns a sentence each for the withheld edits and the diagnosis, where they apply. */
+export function renderCautions({ withheld, diagnosed }: AdvisedEdits): string[] {
   return [
-    ...(hasOldPatch ? [`The checkout has ${OLD_PATCH_HARM}; ${OLD_PATCH_REMEDY}`] : []),
     ...(withheld.length > 0 ? [`In your own code, ${whyUnmended(withheld)}.`] : []),
     ...(diagnosed.length > 0
       ? [`The checkout has ${countDiagnosed(diagnosed)}; ${MEND_TOGETHER}`]
@@ -112,8 +107,8 @@ export function renderCautions({ hasOldPatch, withheld, diagnosed }: AdvisedEdit
   ];
 }
 
-function renderFaults({ faults, hasOldPatch }: Rehearsal): string[] {
-  const advice = { ...adviceFor(idsOf(faults)), hasOldPatch };
+function renderFaults({ faults }: Rehearsal): string[] {
+  const advice = adviceFor(idsOf(faults));
   const applied = idsOf(faults.filter((fault) => fault.applied));
   const open = advice.edits.filter(({ id }) => !applied.includes(id));
   const lines = [

@@ -2,8 +2,6 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { condition } from "../../fleet/conditions/catalogue";
-import { type Notice, notice } from "../../fleet/conditions/notice";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { readState } from "../../fleet/state/read";
 import { type Facts } from "../../host/facts";
@@ -15,15 +13,8 @@ import {
   rememberedCheckouts,
 } from "./checkouts";
 import { daemonUrl, withEvaluations, withholdingHosts } from "./evaluations";
-import { evaluationNotices, faultNotices, oldPatchWarnings } from "./notices";
+import { evaluationNotices, faultNotices } from "./notices";
 import { checkoutsAfterRun } from "./resources";
-
-const OLD_PATCH = condition({
-  code: "old-patch",
-  light: "yellow",
-  text: "Your code has the patch that 0.5.0 advised.",
-  remedy: "revert it, and deploy that",
-});
 
 type Seen = ReadonlyMap<string, Facts | undefined>;
 
@@ -70,11 +61,7 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
       const unknown = deployedIn(plan).flatMap(({ name }) => (checkouts.has(name) ? [] : name));
       const lastNotices = readState(lastOutputs, "recap").recap?.notices;
       const state = { config, plan, leader, checkouts, withheldFor, unknown, lastNotices };
-      return [
-        ...oldPatchWarnings(checkouts).map((reason): Notice => notice(OLD_PATCH, reason)),
-        ...faultNotices(checkouts, areFaultsNew),
-        ...evaluationNotices(state),
-      ];
+      return [...faultNotices(checkouts, areFaultsNew), ...evaluationNotices(state)];
     },
     // Even an empty list is written, because an output that only the update has would violate a saved plan.
     outputs: () => Promise.resolve({ codeFaults: faultyCode(checkouts) }),

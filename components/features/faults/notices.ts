@@ -11,12 +11,10 @@ import {
   FAULTS_PAGE,
   idsOf,
   MEND_TOGETHER,
-  OLD_PATCH_HARM,
-  OLD_PATCH_REMEDY,
   whyUnmended,
 } from "../../ringrift/advice";
 import { LEADER_URL, QUEUE_FILE } from "../../ringrift/evaluations";
-import { OLD_PATCH, WRONG_FILE } from "../../ringrift/faults";
+import { WRONG_FILE } from "../../ringrift/faults";
 import { hostList } from "../../shared/hostList";
 import { type Checkouts, faultyCode, type FaultyCode } from "./checkouts";
 import { daemonUrl, withWrongFile } from "./evaluations";
@@ -63,13 +61,6 @@ export function faultNotices(checkouts: Checkouts, areNew: boolean): Notice[] {
     wasShown: !areNew,
     ...(areNew && { isShownByDeploy: true }),
   }));
-}
-
-/** Returns a warning if any host's code has the patch of 0.5.0. */
-export function oldPatchWarnings(checkouts: Checkouts): string[] {
-  const groups = faultyCode(checkouts);
-  if (!groups.some(({ faults }) => faults.includes(OLD_PATCH))) return [];
-  return [`${describeCode(groups, [OLD_PATCH])} has ${OLD_PATCH_HARM}; ${OLD_PATCH_REMEDY}`];
 }
 
 export interface EvaluationState {

@@ -97,7 +97,7 @@ const OPTIONAL = {
     "planned",
   ),
   codeFaults: output(
-    "The IDs of the known bugs in the deployed RingRift code. `patch-0.5.0` stands for that patch.",
+    "The IDs of the known bugs in the deployed RingRift code.",
     z.array(z.object({ commit: textOrNull, faults: texts, hosts: texts })),
     "expendable",
   ),

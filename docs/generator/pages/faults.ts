@@ -1,6 +1,6 @@
 /** docs/troubleshoot/ringrift.md: the known faults of the team's code, and the edits that we offer. */
 
-import { adviceFor, idsOf, OLD_PATCH_HARM } from "../../../components/ringrift/advice";
+import { adviceFor, idsOf } from "../../../components/ringrift/advice";
 import { FAULTS, RATING_SCAN, WRONG_FILE } from "../../../components/ringrift/faults";
 
 export function faultsPage(): string {
@@ -33,13 +33,5 @@ others, and mending only some can promote a model without any match, or end all 
 The loop's evaluations are not sent to the daemon while the deployed code has \`${WRONG_FILE}\`.
 
 ${items.join("\n")}
-
-## The patch of 0.5.0
-
-A run is yellow while the code has ${OLD_PATCH_HARM}.
-
-1. Revert the whole patch, with \`git revert COMMIT\` or \`git apply --reverse edits.patch\`. This brings back the fault \`${RATING_SCAN}\`.
-2. Apply today's patch, and ship the result with \`fleet deploy\`.
-3. Check every champion that was promoted in the meantime.
 `;
 }

@@ -87,15 +87,6 @@ it("takes a line that is commented out for mended", () => {
   expect(findFaults(service())).not.toContain("clean-up");
 });
 
-it.each([
-  [PROMOTER, "return  # A rating belongs to a name, so it says nothing about this file.\n"],
-  [PROMOTER, "effective_min_elo > 0\r\n    and not self.config.head_to_head_enabled\r\n"],
-  ["app/training/game_gauntlet.py", "a_is_alone = index % 2 == 0\n"],
-])("recognises a part of the patch of 0.5.0 in %s", (file, text) => {
-  write(file, text);
-  expect(applyPatch()).toContain("The checkout has the patch of p2p-fleet 0.5.0");
-});
-
 it("finds an announcement only where it holds the promotion's lock", () => {
   const file = "app/training/promotion_controller.py";
   const locked = "class C:\n    def _execute_promotion_locked(self, decision):\n        copy()\n";

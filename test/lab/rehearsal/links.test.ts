@@ -171,7 +171,6 @@ it("prints the verdict, a line for each link, the edits and what was made small"
     ok: false,
     checkout: "/team",
     seconds: 600,
-    hasOldPatch: false,
     smaller: ["Eight games."],
     links: [
       { ...link, link: "candidate", state: "ok", text: "it is there" },
@@ -230,7 +229,7 @@ describe("a bridge", () => {
     expect([hasPassed([link], true), hasPassed([link], false)]).toEqual([true, false]);
     expect(hasPassed([link, { ...link, state: "failed" }], true)).toBe(false);
     const rest = { ok: true, checkout: null, seconds: 0, faults: [], smaller: [] };
-    expect(renderRehearsal({ ...rest, hasOldPatch: false, links: [link] })).toMatch(
+    expect(renderRehearsal({ ...rest, links: [link] })).toMatch(
       /^Jobs run and files move, but promotion had to be bridged .*\n\nbridged 1. promotion/,
     );
   });

@@ -5,7 +5,7 @@ import { daemonUrl } from "../../../../components/features/faults/evaluations";
 import { evaluationNotices, faultNotices } from "../../../../components/features/faults/notices";
 import { FLEET_TYPE, packRecord } from "../../../../components/fleet/common/record";
 import { codeFaultsFact, FAULT_SIGNS } from "../../../../components/host/facts/codeFaults";
-import { FAULTS, OLD_PATCH, RATING_SCAN, WRONG_FILE } from "../../../../components/ringrift/faults";
+import { FAULTS, RATING_SCAN, WRONG_FILE } from "../../../../components/ringrift/faults";
 import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/types";
 import { planOf } from "../../host/plans";
 import { readServices } from "../services/read";
@@ -77,11 +77,10 @@ describe("fleet doctor", () => {
     ]);
   });
 
-  it("warns of the old patch, and orders no edit that would decide which model wins", async () => {
-    const faults = [WRONG_FILE, "long-jobs", RATING_SCAN, OLD_PATCH];
+  it("passes over a stored ID that it does not know, and orders no edit that would decide which model wins", async () => {
+    const faults = [WRONG_FILE, "long-jobs", RATING_SCAN, "patch-0.5.0"];
     expect(await checksOf({ codeFaults: [{ commit: null, faults, hosts: ["h1"] }] })).toMatchObject(
       [
-        { status: "warning", fix: expect.stringMatching(/^revert that whole patch, although/) },
         { fix: expect.stringMatching(/^do not fix long-jobs before rating-scan/) },
         {
           message:

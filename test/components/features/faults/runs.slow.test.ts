@@ -1,7 +1,7 @@
 /** Whole runs on simulated hosts, whose checkouts have the faults of their commits. */
 
 import { type ActivatePresent } from "../../../../components/host/spec";
-import { OLD_PATCH, RATING_SCAN, WRONG_FILE } from "../../../../components/ringrift/faults";
+import { RATING_SCAN, WRONG_FILE } from "../../../../components/ringrift/faults";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 
 const [SOUND, FAULTY] = ["a".repeat(40), "b".repeat(40)];
@@ -197,11 +197,4 @@ it("shows the notes only when the faults change, and keeps them in the outputs",
   expect(printed(await stack.preview({ P2P_DETAILS: "1" }))).toContain("known faults");
   codeFaults = ["clean-up", "long-jobs"];
   expect(printed(await stack.up())).toContain("needs an edit for clean-up, long-jobs");
-});
-
-it("is yellow while a host has the patch of 0.5.0", async () => {
-  stack.hosts.moreFacts = (name) => ({ codeFaults: name === "h2" ? [OLD_PATCH] : [] });
-  const { recap, said } = await stack.up();
-  expect(recap.light).toBe("yellow");
-  expect(said).toContain("the code on h2 has the patch of p2p-fleet 0.5.0, with which chance");
 });
