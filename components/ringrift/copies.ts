@@ -67,15 +67,3 @@ export const STANDBY_FILES = {
     ...[EXPORTS, CONVERSIONS].map((name) => `data/training/${name}`),
   ],
 } as const;
-
-/**
- * Adds the daemon's conversions to a rule that excludes its exports, unless the rule names them. Up to 0.4.0, `fleet
- * init` wrote only the first pattern into a stack's file.
- */
-export function withoutConversions(
-  files: readonly string[],
-  exclude: readonly string[],
-): readonly string[] {
-  const namesThem = [...files, ...exclude].some((pattern) => pattern.includes("jsonl"));
-  return exclude.includes(EXPORTS) && !namesThem ? [...exclude, CONVERSIONS] : exclude;
-}

@@ -9,12 +9,11 @@
 import { acceptsTraining } from "../../../hosts/plan/training";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { matchesLimit, uselessPatterns } from "../../fleet/common/limit";
-import { type CopyRule, type CopyRules, MAX_PATTERNS } from "../../fleet/settings/features/copies";
+import { type CopyRule, type CopyRules } from "../../fleet/settings/features/copies";
 import { EMPTY_PART, plain, staged } from "../../host/hostPart";
 import { BASE, VENV_PYTHON } from "../../host/names";
 import { onePythonFile } from "../../host/onePythonFile";
 import { type HostPart } from "../../host/spec";
-import { withoutConversions } from "../../ringrift/copies";
 import { type StandbyRules } from "./standbyRules";
 
 /** The copier is installed beside the forwarder, which starts it and shares its list of nodes. */
@@ -45,8 +44,7 @@ function receivesWithGpu(host: Receiver, { to }: CopyRule): boolean {
 
 /** Renders a rule in the form that payload/copies/copy_rules.py parses. */
 function renderRule(host: Receiver, name: string, rule: CopyRule) {
-  const { files, into, interval, maxDatabase, quota } = rule;
-  const exclude = withoutConversions(files, rule.exclude).slice(0, MAX_PATTERNS);
+  const { files, exclude, into, interval, maxDatabase, quota } = rule;
   return {
     name,
     files,

@@ -10,9 +10,7 @@ import { parseJson } from "../../shared/json";
 import { activePaths, type PathsSettings } from "./features/paths";
 import { brokerOf } from "./features/relay";
 import { generationWhileOff } from "./features/rentals";
-import { isOff } from "./kinds";
 import { expandPreset, isPresetSetting, type PresetValue } from "./preset";
-import { presetLacks } from "./presetLacks";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
 import { resolveRollout, type RolloutSettings } from "./rollout";
 import { SETTINGS } from "./schema";
@@ -46,8 +44,6 @@ export interface FleetSettings extends Omit<Values, "paths" | "onboarding"> {
   readonly startGeneration?: number;
   /** With `p2p:ringrift`: every value of `env`, `services` and `copies`, and where it comes from. */
   readonly presetOrigins?: readonly PresetValue[];
-  /** A sentence about what the stack's written entries lack, compared with RingRift's defaults. */
-  readonly presetLacks?: string;
 }
 
 export interface ReadSettings {
@@ -94,7 +90,6 @@ export function readSettings(source: SettingsSource): ReadSettings {
   // A mistake in it is reported below, in the order of the settings.
   const preset = SETTINGS.shape.ringrift.safeParse(given("ringrift")).data ?? null;
   const { entries, origins } = expandPreset(preset, own);
-  const lacks = isOff(given("ringrift")) ? undefined : presetLacks(preset, own);
   const mistaken = new Set<string | undefined>();
   const values = Object.fromEntries(
     Object.entries(SETTINGS.shape).map(([key, one]) => {
@@ -128,7 +123,6 @@ export function readSettings(source: SettingsSource): ReadSettings {
       ...(hasIdentities ? { hasIdentities } : {}),
       ...(startGeneration && { startGeneration }),
       ...(preset ? { presetOrigins: origins.filter(({ path }) => !mistaken.has(path[0])) } : {}),
-      ...(lacks === undefined ? {} : { presetLacks: lacks }),
     },
     mistakes,
     missing: missingSecrets({ ...values, paths, onboarding, rollout }, has),

@@ -31,14 +31,14 @@ export interface Expansion {
 }
 
 const LOOP = RINGRIFT_SERVICES[LOOP_NAME];
-export const PRESET_RULES: Mapping = { ...RINGRIFT_COPIES, ...IMPLIED_RULES };
+const PRESET_RULES: Mapping = { ...RINGRIFT_COPIES, ...IMPLIED_RULES };
 
 export function isPresetSetting(name: string | undefined): name is PresetSetting {
   return PRESET_SETTINGS.some((one) => one === name);
 }
 
-export const asMapping = (value: unknown): Mapping => (isMapping(value) ? value : {});
-export const asTexts = (value: unknown): string[] => [value ?? []].flat().map(String);
+const asMapping = (value: unknown): Mapping => (isMapping(value) ? value : {});
+const asTexts = (value: unknown): string[] => [value ?? []].flat().map(String);
 
 /**
  * Returns whether a service runs the training loop. A script may hide its command, so its port and variables count too.
@@ -55,7 +55,7 @@ function runsLoop({ command, ports, env }: Mapping): boolean {
 }
 
 /** Returns the name of a written service that runs the training loop. */
-export function writtenLoop(services: unknown): string | undefined {
+function writtenLoop(services: unknown): string | undefined {
   const all = asMapping(services);
   return [LOOP_NAME, ...Object.keys(all)].find((name) => runsLoop(asMapping(all[name])));
 }

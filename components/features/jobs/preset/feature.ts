@@ -22,8 +22,6 @@ const SECOND_LOOP = condition({
 
 export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
   if (config.state !== "present") return Promise.resolve({});
-  // The other stacks of a divided fleet do not have these settings in their files.
-  const lacks = config.fromVoters ? undefined : config.presetLacks;
   let second: SecondLoop | undefined;
   let tooLong: string | undefined;
   return Promise.resolve({
@@ -40,9 +38,7 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
     notices: (): Notice[] => [
       ...(second ? [{ ...notice(SECOND_LOOP, second.reason), short: second.fact }] : []),
       ...(second?.ending ? [endingStep(second.ending)] : []),
-      ...[lacks, tooLong].flatMap((reason): Notice[] =>
-        reason ? [{ light: "green", reason }] : [],
-      ),
+      ...(tooLong ? [{ light: "green", reason: tooLong } as const] : []),
     ],
   });
 };

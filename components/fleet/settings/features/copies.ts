@@ -6,7 +6,7 @@ import { splitPatterns } from "../../common/limit";
 import { count, isOff, mapping, optional, orAbsent, text } from "../kinds";
 
 /** payload/forwarder/transfers/transfer_listing.py has the same limits. */
-export const MAX_PATTERNS = 32;
+const MAX_PATTERNS = 32;
 const MAX_STARS = 4;
 const MAX_RULES = 32;
 

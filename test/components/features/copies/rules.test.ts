@@ -95,13 +95,8 @@ describe("p2p:copies", () => {
     expect(rule ? rule.needsGpu : "no rule").toBe(expected);
   });
 
-  it.each([
-    [TRAINING.files, ["tmp*", "auto_*"], ["tmp*", "auto_*", "jsonl_auto_*"]],
-    [TRAINING.files, TRAINING.exclude, TRAINING.exclude],
-    [TRAINING.files, ["tmp*"], ["tmp*"]],
-    [["data/training/jsonl_*.npz"], ["auto_*"], ["auto_*"]],
-  ])("gives a rule for %j without %j the exclusions %j", (files, exclude, expected) => {
-    expect(rendered({ ...TRAINING, files, exclude })?.exclude).toEqual(expected);
+  it("gives the copier a rule's exclusions", () => {
+    expect(rendered({ ...TRAINING, exclude: ["tmp*"] })?.exclude).toEqual(["tmp*"]);
   });
 
   it("suggests a key", () => {

@@ -53,9 +53,9 @@ it("has nothing against the team's loop with loop: false", async () => {
   expect(found).toEqual({ services: [], notices: [] });
 });
 
-it("leaves a written loop as it is, and says what it lacks", async () => {
+it("leaves a written loop as it is", async () => {
   expect(await run({ services: RINGRIFT_SERVICES }, { h1: {}, h2: THEIRS })).toEqual({
     services: ["training-loop"],
-    notices: [expect.stringMatching(/^green: .* written entries lack .*evaluations/)],
+    notices: [],
   });
 });

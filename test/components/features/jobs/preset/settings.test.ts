@@ -135,51 +135,6 @@ describe("p2p:ringrift", () => {
   });
 });
 
-describe("the line about written entries", () => {
-  const lacks = (values: Record<string, unknown>) => settingsOf(values).presetLacks;
-  const { games } = RINGRIFT_COPIES;
-  const older = { ...RINGRIFT_COPIES, games: { ...games, exclude: games.exclude.slice(1) } };
-  const exclusion = `the exclusion ${games.exclude[0]} in games`;
-
-  const OFF = { paths: { enabled: false } };
-
-  it("names what a written loop lacks beside the default", () => {
-    expect(lacks({ services: { a: { command: LOOP.command, hosts: "leader" } } })).toMatch(
-      /lack the loop's variables .*, the loop's port 8790.*: set p2p:ringrift to true/,
-    );
-  });
-
-  it("names what they lack without forwarders, and how to get it", () => {
-    expect(lacks({ ...OFF, ...WRITTEN, copies: older })).toContain(
-      `lack ${exclusion}, the delivery of the loop's evaluations to the daemon: set p2p:ringrift to true, and delete`,
-    );
-    expect(lacks({ ...OFF, services: { a: { command: LOOP.command, hosts: "leader" } } })).toMatch(
-      /the rules .*, the variable RINGRIFT_QUEUE.*, the loop's variables .*, the loop's port 8790/,
-    );
-  });
-
-  it("recommends no loop to a stack that has none", () => {
-    expect(lacks({ ...OFF, copies: RINGRIFT_COPIES })).toContain(
-      "set p2p:ringrift to {loop: false}",
-    );
-  });
-
-  it("stays while a written list hides a default", () => {
-    expect(lacks({ ringrift: true, copies: older })).toContain(`lack ${exclusion}: delete`);
-  });
-
-  it.each([
-    {},
-    { services: { a: { command: "a", hosts: "all" } } },
-    { env: RINGRIFT_ENV, copies: RINGRIFT_COPIES },
-    { ...WRITTEN, ringrift: true },
-    { ...WRITTEN, ringrift: false },
-    { ringrift: true, copies: { games: { exclude: [] } } },
-  ])("is left out in case %#", (values) => {
-    expect(lacks(values)).toBeUndefined();
-  });
-});
-
 describe("fleet plan", () => {
   const settings = on({
     paths: { enabled: false },
