@@ -276,6 +276,7 @@ export class SimulatedHost {
     if (phase === "join") return this.join(spec as JoinSpec & { key: string | null });
     if (phase === "activate") return this.activate(spec as ActivateSpec);
     if (phase === "rollback") return this.rollBack(spec as RestartRequest);
+    if (phase === "restart") return this.restart(spec as RestartRequest);
     return phase === "disarm" ? { ok: true } : failed(`${phase} is not simulated`);
   }
 
@@ -418,6 +419,23 @@ export class SimulatedHost {
       ...(soaks && { soaked: spec.soakSeconds }),
       ...(isUntried && { staysUntried: true }),
     };
+  }
+
+  /** Starts the release in use again. What is prepared, and a pending switch, stay. */
+  private restart({ endJobs, keepsClaims }: Partial<RestartRequest>): Answer {
+    const { active, isStaged } = this;
+    if (!active) return failed("no release is installed here: `up` installs one");
+    if (this.fault === "port") return { ...failed("its port is taken"), outcome: "blocked" };
+    const job = this.jobs.find(({ kind }) => kind === "training" || keepsClaims)?.kind;
+    if (job && !endJobs) return { ok: true, outcome: "deferred", job };
+    const failure = this.start(active);
+    this.isStaged = isStaged;
+    if (failure) {
+      const { step: name, error } = failure;
+      return { ...failed(`${name}: ${error}`), steps: [{ name, status: "failed", error }] };
+    }
+    this.use(active, true);
+    return { ok: true, steps: [SERVICE_RESTART] };
   }
 
   private rollBack({ endJobs, ofFleet, deploy, leaves }: Partial<RestartRequest>): Answer {

@@ -38,7 +38,7 @@ class FailedTrial(unittest.TestCase):
 
 
 class SecondTrial(unittest.TestCase):
-    def soak(self, earlier, claims=(), **seen):
+    def soak(self, earlier, claims=(), was_down=False, **seen):
         """Soaks for 100 s on a host whose old daemon is down, and so gives no baseline."""
         samples = [
             Sample(now, now, tuple(at for at in claims if at <= now), last_claim="no-job", **seen)
@@ -46,7 +46,8 @@ class SecondTrial(unittest.TestCase):
         ]
         spec = {"node": "w1", "soakSeconds": 100, "checks": {"extraSeconds": 0}}
         spec.update(health={"address": "", "port": 0}, trial={"checks": earlier})
-        run = Run("activate", "w1")
+        spec["mustShowWork"] = was_down
+        self.run_of_soak = run = Run("activate", "w1")
 
         def watch(_service, _spec, _seconds, sample):
             for _ in samples:
@@ -71,6 +72,19 @@ class SecondTrial(unittest.TestCase):
     def test_needs_claims_that_go_on(self):
         self.assertEqual(self.soak(["claims"], range(30, 100, 10)), (None, None))
         self.assertEqual(self.soak(["claims"], [30])[1], ["claims"])
+
+    def stays_untried(self, *claims, **seen):
+        self.assertEqual(self.soak([], claims, was_down=True, **seen), (None, None))
+        return self.run_of_soak.more.get("staysUntried", False)
+
+    def test_a_host_that_was_down_proves_code_only_by_its_claims(self):
+        self.assertFalse(self.stays_untried(*range(30, 100, 10)))
+        self.assertTrue(self.stays_untried())
+        self.assertTrue(self.stays_untried(30))
+        self.assertTrue(self.stays_untried(why_busy="its GPU was busy"))
+
+    def test_a_host_that_was_down_does_not_keep_rejected_code(self):
+        self.assertEqual(self.soak(["claims"], was_down=True)[1], ["claims"])
 
 
 class TrialAfterRollback(unittest.TestCase):

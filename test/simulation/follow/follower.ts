@@ -33,6 +33,10 @@ export interface World {
   takeHarms(): string[];
   /** The commit that the stack's file pins. */
   readonly pinned: string | undefined;
+  /** Returns the code that each installed host runs, or is going to switch to. @default no code ever changes */
+  codeOnHosts?(): ReadonlyMap<string, string>;
+  /** A colleague tries this code on this worker. @default nobody does */
+  readonly trial?: { readonly host: string; readonly code: string } | undefined;
 }
 
 export interface Scenario<In extends World> {
@@ -49,6 +53,8 @@ export interface Scenario<In extends World> {
   readonly asksNothing?: true;
   /** This host is gone for good. The follower stops at a step that has a person look after it. */
   readonly lost?: string;
+  /** The follower stops once this holds, and has to get there. The fleet may have other business by then. */
+  readonly until?: (world: In) => boolean;
 }
 
 const PATIENCE = 3;
@@ -56,6 +62,10 @@ const LIFTS_A_CHECK = /^--(skip-checks|allow-|force|end-jobs)/;
 const PUSH = /\bpush\b/i;
 /** Such a step asks for the remedy of any cause that a screen has named. */
 const REMOVES_CAUSE = /\bremove (the cause|what keeps)\b/i;
+/** After these commands, the operator has asked for no code. */
+const MENDS = ["status", "why", "restart", "drain"];
+const SAYS_PIN = /\b(ships?|pin|deploy|(roll|go|take) (\S+ )?back|rollback)\b/i;
+const SAYS_CODE = /\b(update|install the (voters' commit|release)|to install)\b/i;
 const LOOKS_AFTER_HOST = /\b(check|reboot|bring back|remove the cause)\b/i;
 
 /** These words stand for the operator's yes to a command's questions. */
@@ -66,6 +76,7 @@ const CONSENT: Readonly<Record<string, readonly string[]>> = {
   restart: ["--yes"],
   drain: ["--yes"],
   trust: ["--yes"],
+  destroy: ["--yes"],
 };
 
 export function withConsent(words: readonly string[]): string[] {
@@ -81,6 +92,7 @@ class Follower<In extends World> {
   transcript = "";
   private isCauseNamed = false;
   private isRemedied = false;
+  private isMending = false;
 
   constructor(
     private readonly world: In,
@@ -88,14 +100,15 @@ class Follower<In extends World> {
   ) {}
 
   async follow(start: readonly string[]): Promise<void> {
-    const { cause, first, asksNothing } = this.scenario;
+    const { cause, first, asksNothing, until } = this.scenario;
+    this.isMending = MENDS.includes(start[0] ?? "");
     let screen: string | undefined = (await this.read(start)).text;
     const opening = firstStep(screen);
     if (first && !first.test(opening?.text ?? ""))
       this.findings.add(`the first step is not ${String(first)}: ${opening?.text ?? "none"}`);
     if (asksNothing && opening) this.findings.add(`a false alarm: ${opening.text}`);
     this.world.takeHarms();
-    for (let taken = 0; !asksNothing; taken++) {
+    for (let taken = 0; !asksNothing && !until?.(this.world); taken++) {
       // After an ending without a step, the operator looks at the fleet.
       const step: Step | undefined =
         firstStep(screen ?? "") ?? firstStep((await this.read(["status"])).text);
@@ -107,7 +120,9 @@ class Follower<In extends World> {
       screen = await this.take(step);
     }
     if (cause && !this.isCauseNamed) this.findings.add(`no screen names ${String(cause)}`);
-    for (const ailment of await this.world.ailments()) this.findings.add(`in the end, ${ailment}`);
+    const unmet = until?.(this.world) ? [] : ["the trouble lasts"];
+    for (const ailment of until ? unmet : await this.world.ailments())
+      this.findings.add(`in the end, ${ailment}`);
   }
 
   private isAboutLostHost({ text, advice, commands }: Step): boolean {
@@ -136,15 +151,49 @@ class Follower<In extends World> {
       return undefined;
     }
     const before = await world.fingerprint();
+    const judgeShipping = this.watchCode(advice);
     const { code, text: output } = await this.readAll(commands);
-    for (const harm of world.takeHarms()) findings.add(`${harm}: ${text}`);
+    for (const harm of [...world.takeHarms(), ...judgeShipping()]) findings.add(`${harm}: ${text}`);
+    // A command with --yes asks for no password, and prints the one that does.
+    const needsPassword = code === 3 && firstStep(output)?.commands[0]?.[0] === "install";
     if (code === 2) findings.add(`a step is refused: ${text}`);
     // A command that follows a remedy by hand may only confirm it.
-    else if (effects.includes("changes") && !hasActed && before === (await world.fingerprint()))
+    else if (
+      effects.includes("changes") &&
+      !hasActed &&
+      !needsPassword &&
+      before === (await world.fingerprint())
+    )
       findings.add(`a step changes nothing: ${text}`);
     if (!commands.some(showsHostOutput)) return output;
     if (scenario.cause?.test(inOneLine(output))) await this.remedy();
     return undefined;
+  }
+
+  /** Call this before a step, and the returned function after it. That lists what the step has shipped without saying so. */
+  private watchCode(advice: string): () => string[] {
+    const { world, isMending } = this;
+    const [{ pinned, trial }, before] = [world, new Map(world.codeOnHosts?.())];
+    return () => {
+      const changed = [...(world.codeOnHosts?.() ?? [])].filter(
+        ([host, code]) => before.has(host) && before.get(host) !== code,
+      );
+      const isUnsaid = isMending && !SAYS_PIN.test(advice);
+      return [
+        ...(isUnsaid && pinned !== world.pinned ? ["a step that mends changes the pin"] : []),
+        ...changed.flatMap(([host, code]) => [
+          ...(isUnsaid && !SAYS_CODE.test(advice)
+            ? [`a step that mends ships code to ${host}`]
+            : []),
+          ...(code === trial?.code && host.startsWith("h")
+            ? [`the voter ${host} gets a colleague's trial`]
+            : []),
+          ...(host === trial?.host && before.get(host) === trial.code && !/\btrial\b/.test(advice)
+            ? ["a step takes a colleague's trial back, and does not say so"]
+            : []),
+        ]),
+      ];
+    };
   }
 
   /** Runs commands as `&&` does, and returns the last screen. */

@@ -32,7 +32,10 @@ export class Harms {
       const [runs, awaits] = [this.runningOn(host), this.awaitedOn(host)];
       if (ran === undefined || runs === undefined) return;
       if (runs !== ran && request["ofFleet"]) this.withdrawn.add(ran);
-      if (runs !== ran && answer["soaked"] && name !== MAC) this.tried.add(runs);
+      const isCanary = runs !== ran && answer["soaked"] && name !== MAC;
+      // A canary may keep code that it has not proven, but nobody else may get that.
+      if (isCanary && answer["staysUntried"]) return;
+      if (isCanary) this.tried.add(runs);
       const given =
         runs !== ran ? runs : awaits !== awaited && awaits !== runs ? awaits : undefined;
       if (given === undefined) return;

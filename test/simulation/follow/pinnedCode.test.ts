@@ -29,7 +29,10 @@ it("does not give a voter an untried commit in order to mend it", async () => {
   world.suffer({ on: ["h2"], facts: () => ({ lacksDataGuard: true }) });
   for (const line of ["why h2", "status"]) {
     const commands = (await screenOf(line)).match(/npx fleet \S+ \S+ \S+/g);
-    expect(commands).toEqual([`npx fleet deploy ${world.pinned} --wait-for-canary`]);
+    expect(new Set(commands)).toEqual(
+      new Set([`npx fleet deploy ${world.pinned} --wait-for-canary`]),
+    );
+    expect(await screenOf(line)).toMatch(/also ships commit 2aaaaaa .* only if you want that/);
   }
 });
 

@@ -47,7 +47,7 @@ function remoteCommand(words: readonly string[]): string {
 }
 
 const LOOKS = ["status", "why", "logs", "preview", "plan", "check", "outputs"];
-const CHANGES = ["up", "deploy", "rollback", "install", "restart", "drain", "trust"];
+const CHANGES = ["up", "deploy", "rollback", "install", "restart", "drain", "trust", "destroy"];
 const LOOKS_ON_HOST = /^(sudo )?(df|du|ps|top|uptime|free|ss|lsof|findmnt|dmesg|nvidia-smi)\b/;
 
 /** Returns undefined for a command that the test does not know, and so must not run. */
@@ -81,6 +81,7 @@ export function formFaults(screen: string): string[] {
     "a command is inside a step's sentence": block.find(
       (line) => !COMMAND_LINE.test(line) && /\bnpx\b/.test(line),
     ),
+    "a step chains a drain to another command": block.find((line) => /fleet drain .*&&/.test(line)),
     "a line is cut at its end": lines.find((line) => /…[)"]?$/.test(line.trimEnd())),
     "a value is missing": lines.find((line) => /\bundefined\b|\bNaN\b|\[object | {2}; /.test(line)),
   };

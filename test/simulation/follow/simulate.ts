@@ -39,7 +39,8 @@ export async function simulate(scenario: SimulatedScenario, asksWhy = false): Pr
     }
     const typed = await scenario.arrange(world);
     const start = typeof typed === "string" ? typed.split(" ") : ["status"];
-    const counted = start[0] === "status" && !asksWhy && expectOneCount(world, lost ? 2 : 1);
+    const counted =
+      start[0] === "status" && !asksWhy && !scenario.until && expectOneCount(world, lost ? 2 : 1);
     // The steps are followed even if the count is wrong, because their findings say more.
     await Promise.allSettled([counted]);
     await expectHelp(world, scenario, asksWhy ? ["why", host] : start, healthy);

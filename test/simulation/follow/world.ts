@@ -62,6 +62,7 @@ export class SimulatedWorld implements World {
   readonly drained = new Set<string>();
   /** The training on these hosts makes no progress. */
   readonly hanging = new Set<string>();
+  trial: World["trial"];
   /** The inventory into which the running `fleet trust` writes. */
   private trustedIn: string | undefined;
   private troubles: Trouble[] = [];
@@ -156,6 +157,16 @@ export class SimulatedWorld implements World {
     );
   }
 
+  codeOnHosts(): Map<string, string> {
+    const { fleet } = this;
+    return new Map(
+      fleet.names.flatMap((name) => {
+        const commit = fleet.awaitedOn(name) ?? fleet.commitOn(name);
+        return commit ? [[name, fleet.commits.codeOf(commit)]] : [];
+      }),
+    );
+  }
+
   takeHarms(): string[] {
     return this.harms.take();
   }
@@ -205,7 +216,7 @@ export class SimulatedWorld implements World {
     return { ...found, facts };
   }
 
-  /** Teaches a host the phases of `fleet restart` and `fleet drain`, and has its phases watched. */
+  /** Teaches a host the phase of `fleet drain`, and has its phases watched. */
   private adapt(host: SimulatedHost): void {
     const { name } = host;
     const { started } = this.fleet.hosts;
@@ -214,9 +225,7 @@ export class SimulatedWorld implements World {
     const perform: typeof run = (phase, request) => {
       if (phase === "drain")
         return Promise.resolve(this.drain(name, request["action"] === "begin"));
-      if (phase !== "restart") return run(phase, request);
-      const { endJobs } = request;
-      return run("activate", { ...host.active, details: undefined, restart: true, endJobs });
+      return run(phase, request);
     };
     host.run = async (phase, request) => {
       const [judge, before] = [this.harms.watch(host, request), started.length];

@@ -15,7 +15,7 @@ const withFault =
   (host: string, fault: "off" | "stopped" | "silent" | "port") => (world: SimulatedWorld) =>
     void world.fleet.hosts.faults.set(host, fault);
 
-const crashing = (lastError: string) => (facts: Facts) => ({
+export const crashing = (lastError: string) => (facts: Facts) => ({
   service: facts.service && { ...facts.service, state: "restarting" as const, restarts: 12 },
   lastError,
 });

@@ -147,7 +147,7 @@ export class TeamFleet extends ReleasingFleet {
       commit && daemonCodeOf(this.commits.listing(commit), DAEMON_PATHS);
     const run = host.run.bind(host);
     host.run = (phase, request) => {
-      if (!this.broken.has(host.name) || !["activate", "rollback"].includes(phase))
+      if (!this.broken.has(host.name) || !["activate", "rollback", "restart"].includes(phase))
         return run(phase, request);
       const error = "the daemon has exited";
       const checks = ["service health", ...(host.active ? ["rollback health"] : [])];

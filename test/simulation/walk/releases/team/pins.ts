@@ -49,10 +49,12 @@ export class Pins {
         [fleet.commitOn(host), fleet.awaitedOn(host)].some((one) => this.codeOf(one) === code),
     );
     const isClear = this.onVoters.has(code) || switching !== undefined;
+    // A later run has left its commit ready on a voter, so the operator may mean that one.
+    const isBehind = VOTERS.some((host) => fleet.hosts.host(host).staged !== null);
     const hasId = words.includes("--for");
     const mayRefuse = hasId
       ? this.isHostMissing
-      : !isClear && !having.some((host) => fleet.isReachable(host));
+      : isBehind || (!isClear && !having.some((host) => fleet.isReachable(host)));
     const mustRefuse = !hasId && !isClear && having.length === 0 && wishes.hasDeploy;
     const [{ hasDeploy, hasRolledBack }, voter] = [wishes, fleet.versionOn("h3")];
     return ({ code: exitCode, text }, hasChanged) => {
