@@ -1,6 +1,7 @@
 /** Reads and writes the commit of `p2p:source` in a stack's own file, for `fleet deploy` and `fleet rollback`. */
 
 import { readFileSync } from "node:fs";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { parseJson } from "../../components/shared/json";
 import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { UsageError } from "../common/usageError";
@@ -28,7 +29,7 @@ export function readPin(stack: string): SourcePin {
   if (isRecord(shard) && typeof shard["voters"] === "string")
     throw new UsageError(
       `${file}: this stack takes its commit from the stack with the voters`,
-      `npx fleet deploy --stack ${siblingOf(stack, shard["voters"])}, and then npx fleet up --stack ${stack}`,
+      `${commandLine({ stack: siblingOf(stack, shard["voters"]) }, "deploy")}, and then ${commandLine({ stack }, "up")}`,
     );
   const text = readFileSync(file, "utf8");
   const { value } = ownSetting(text, "source");

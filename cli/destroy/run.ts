@@ -10,6 +10,7 @@ import {
   isSet,
   WAIT_FOR_JOBS,
 } from "../../components/fleet/common/overrides";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { wasDeployed } from "../../components/fleet/run/dropped";
@@ -288,6 +289,6 @@ function refuseWhileShardsRun(stack: string, division: Division | undefined): vo
   if (running !== undefined)
     throw new UsageError(
       `the stack ${running} takes its settings from this one, and has to go first`,
-      `npx fleet destroy --stack ${running}`,
+      commandLine({ stack: running }, "destroy"),
     );
 }

@@ -1,5 +1,6 @@
 /** Looks for what the last run of `fleet destroy` cannot know: objects that no state had, and what is on the Macs. */
 
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { askHosts } from "../../components/host/probe/askHosts";
 import { withSsh } from "../../components/host/sshConnector";
 import { hostsWithFolder } from "../../hosts/plan/selfManaged";
@@ -19,7 +20,7 @@ export async function describeOrphans(stack: string, scope: SearchScope): Promis
   const now = new Date(Date.now() + MIN_AGE.milliseconds);
   const services = orphanServices({ ...scope, stack: readStack(stack), settings, now });
   const { orphans, failures } = await findAndRemove(services, false);
-  const ifOurs = `npx fleet orphans --remove --stack ${stack} deletes it once it is ${MIN_AGE.text} old`;
+  const ifOurs = `${commandLine({ stack }, "orphans", "--remove")} deletes it once it is ${MIN_AGE.text} old`;
   const otherwise = "if it is the fleet's, delete it by hand";
   return [
     // The run has named the devices already.

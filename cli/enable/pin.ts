@@ -1,8 +1,10 @@
 /** Pins the keys of hosts that have just been switched on, and names the next command. */
 
+import { change } from "../../components/fleet/conditions/step";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { renderNext, asText } from "../../components/fleet/next/render";
 import { type Inventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { shellWord } from "../../hosts/shellWord";
 import { chooseHosts } from "../remote/choose";
 import { type InventoryOptions } from "../remote/target";
 import { type Pinned, type KeyPinOptions } from "../trust/run";
@@ -38,8 +40,9 @@ export function nextCommand(
   unpinned: readonly string[],
   { file, stack }: InventoryOptions,
 ): string {
-  const onStack = stack === undefined ? [] : ["--stack", stack];
-  const onFile = file === undefined ? [] : ["--file", file];
-  const words = unpinned.length > 0 ? ["trust", ...unpinned, ...onFile] : ["up"];
-  return `Next: npx fleet ${[...words, ...onStack].map(shellWord).join(" ")}`;
+  const step =
+    unpinned.length > 0
+      ? change("To record the SSH keys", commandLine({ file, stack }, "trust", ...unpinned))
+      : change("To apply the edit", commandLine({ stack }, "up"));
+  return renderNext([step], asText(Infinity)).join("\n");
 }

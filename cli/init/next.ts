@@ -1,5 +1,6 @@
 /** Names the next steps after `fleet init`. */
 
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { shellWord } from "../../hosts/shellWord";
 
 export interface ProjectAfterInit {
@@ -25,19 +26,19 @@ export function nextCommands({
   unpinned = [],
   hasOtherStacks,
 }: ProjectAfterInit): string[] {
-  const named = hasOtherStacks ? ` --stack ${stack}` : "";
+  const scope = hasOtherStacks ? { stack } : {};
   const [first = "", ...others] = [
     ...(install === undefined ? [] : [install]),
-    ...(takeover === "offered" ? [`npx fleet init --takeover --stack ${stack}`] : []),
-    ...(unpinned.length > 0 ? [`npx fleet pin ${unpinned.join(" ")}${named}`] : []),
+    ...(takeover === "offered" ? [commandLine({ stack }, "init", "--takeover")] : []),
+    ...(unpinned.length > 0 ? [commandLine(scope, "pin", ...unpinned)] : []),
     secretsCommandLine(stack),
-    `npx fleet trust --all${named}`,
-    `npx fleet ${takeover === "begun" ? "preview" : "up"}${named}`,
+    commandLine(scope, "trust", "--all"),
+    commandLine(scope, takeover === "begun" ? "preview" : "up"),
   ];
   return [folder === "" ? first : `cd ${shellWord(folder)} && ${first}`, ...others];
 }
 
 /** Returns the command that creates the stack with its random secrets. */
 export function secretsCommandLine(stack: string): string {
-  return `npx fleet secrets --create-stack --stack ${stack}`;
+  return commandLine({ stack }, "secrets", "--create-stack");
 }

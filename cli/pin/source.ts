@@ -1,6 +1,7 @@
 /** Finds a program's newest version and its checksums, at its vendor or at a mirror. */
 
 import * as z from "zod";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { sha256 } from "../../components/host/digest";
 import {
   GITHUB_SITE,
@@ -59,7 +60,7 @@ export class PinSource {
     const version = await (github ? this.newestTag(github.repository) : this.newestTailscale());
     if (version !== undefined) return version;
     throw new PinError(
-      `${this.siteOf(name).url} lists no release of it; name one: npx fleet pin ${name}@VERSION`,
+      `${this.siteOf(name).url} lists no release of it; name one: ${commandLine({}, "pin", `${name}@VERSION`)}`,
     );
   }
 
@@ -86,7 +87,7 @@ export class PinSource {
       throw (
         refusal ??
         new PinError(
-          `${version} has no file for ${lacking.join(", ")}; it may still be uploading. Try later, or name another: npx fleet pin ${name}@VERSION`,
+          `${version} has no file for ${lacking.join(", ")}; it may still be uploading. Try later, or name another: ${commandLine({}, "pin", `${name}@VERSION`)}`,
         )
       );
     return found;

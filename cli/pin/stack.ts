@@ -1,5 +1,6 @@
 /** Opens the stack whose pins are read and written. Its settings need not be valid yet. */
 
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { isEmpty } from "../../components/fleet/settings/kinds";
 import { type ProgramName, programPinnedBy, PROGRAMS } from "../../components/host/pinnedPrograms";
@@ -41,7 +42,7 @@ export function openStack(named: string | undefined): PinStack {
   if (isRecord(shard) && typeof shard["voters"] === "string")
     throw new UsageError(
       `${file}: this stack takes its pins from the stack with the voters`,
-      `npx fleet pin --stack ${siblingOf(name, shard["voters"])}`,
+      commandLine({ stack: siblingOf(name, shard["voters"]) }, "pin"),
     );
   return { name, file, settings: values, imported };
 }

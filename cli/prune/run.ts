@@ -54,7 +54,7 @@ export async function runPrune(options: PruneOptions): Promise<void> {
   const written = isWanted && (await isConfirmed(`Delete ${entries} from ${file}?`, options));
   if (written) {
     replaceFile(file, before, text);
-    [`${file}: ${entries} deleted`, nextCommand([], options)].forEach(say);
+    [`${file}: ${entries} deleted`, ...nextCommand([], options).split("\n")].forEach(say);
   } else if (isWanted) {
     process.stderr.write("fleet: nothing was deleted; confirm on a terminal, or add --yes\n");
     process.exitCode = 1;

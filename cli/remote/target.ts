@@ -1,6 +1,7 @@
 /** Selects hosts of the inventory, with their connection settings. */
 
 import { matchesLimit, uselessPatterns } from "../../components/fleet/common/limit";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { Untrusted } from "../../components/ssh/failure";
 import { pinnedJumpKey, pinnedKey } from "../../components/ssh/pins";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";
@@ -58,7 +59,7 @@ export function findTargets(
     if (!connection)
       throw new UsageError(
         `${name}: ${file} does not say how to reach it`,
-        `npx fleet check ${file}`,
+        commandLine({ file }, "check"),
       );
     const host = plan.hosts.get(name);
     return { name, isVoter: host?.action === "deploy" && host.voter, connection };
@@ -88,7 +89,7 @@ export function findTarget(name: string, options: InventoryOptions): Target | un
     const unpinned = hostKey === null ? name : (jump?.name ?? name);
     throw new UsageError(
       `${name}: ${error.message}`,
-      `npx fleet trust ${unpinned} --file ${found.file}`,
+      commandLine({ file: found.file }, "trust", unpinned),
     );
   }
   return target;

@@ -21,6 +21,7 @@ import {
   type RepairState,
   repairStateIn,
 } from "../../components/features/repair/state";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type RepairSettings } from "../../components/fleet/settings/features/repair";
 import { readState } from "../../components/fleet/state/read";
 import { isStale } from "../../components/shared/pulumiFiles/locks";
@@ -68,7 +69,7 @@ export async function runPass(options: RepairOptions): Promise<void> {
   if (!repair)
     throw new UsageError(
       "p2p:repair is off",
-      `to allow it: pulumi config set p2p:repair true --stack ${stack}, then npx fleet up`,
+      `to allow it: pulumi config set p2p:repair true --stack ${stack}, then ${commandLine({ stack }, "up")}`,
     );
   const fleet = HostSelection.open([], { stack });
   if (!fleet) return;

@@ -1,6 +1,7 @@
 /** `fleet silence` mutes the alerts of a host or a provider for some time. */
 
 import { Command } from "commander";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { notes } from "../common/helpText";
 import { UsageError } from "../common/usageError";
 import { inventoryOption, stackOption } from "../stack/settings";
@@ -36,7 +37,10 @@ export function silenceCommand(): Command {
         if (options.end === true && (name === undefined || time !== undefined))
           throw new UsageError("--end goes with one name and nothing else");
         if (name !== undefined && options.end !== true && (time === undefined || !why))
-          throw new UsageError("say for how long, and why", `npx fleet silence ${name} 2h "…"`);
+          throw new UsageError(
+            "say for how long, and why",
+            `${commandLine({}, "silence", name, "2h")} "…"`,
+          );
         const { runSilence } = await import("./run");
         await runSilence(name, time, why, options);
       },

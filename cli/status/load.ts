@@ -2,6 +2,7 @@
 
 import { recordHostsOf, readRecords } from "../../components/features/repair/records";
 import { findOpenNames } from "../../components/features/tunnels/openNames";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Connector } from "../../components/host/connector";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
@@ -44,7 +45,7 @@ export async function loadStatus(
   const { file, planOptions, probeSeconds, guardedNames, reportFaults, divide, settings } = subject;
   const inventory = loadInventory(readInventory(file), file, planOptions);
   const whole = inventory.plan;
-  if (!whole) throw new UsageError(`${file} cannot be used`, `npx fleet check ${file}`);
+  if (!whole) throw new UsageError(`${file} cannot be used`, commandLine({ file }, "check"));
   const parallel = positive("--parallel", options.parallel);
   const longest = positive("--seconds", options.seconds ?? String(probeSeconds)) * 1000;
   const shardPlan = divide?.(whole).shardPlan;

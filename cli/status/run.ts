@@ -3,6 +3,7 @@
 import { existsSync, statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/fleet/common/limit";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { atomicWrite } from "../../components/shared/atomicWrite";
 import { suggestFrom } from "../../hosts/suggestions";
 import { type LimitOptions } from "../common/limitOption";
@@ -108,7 +109,7 @@ function subjectWith(name: string, options: StatusOptions): Subject {
   const { file } = subject.context;
   const hosts = subject.inventory.plan?.hosts;
   if (!hosts)
-    throw new UsageError(`${missing}, and ${file} cannot be used`, `npx fleet check ${file}`);
+    throw new UsageError(`${missing}, and ${file} cannot be used`, commandLine({ file }, "check"));
   if (hosts.has(name)) return subject;
   const { hint = "npx fleet plan lists the hosts" } = suggestFrom([...hosts.keys()])(name);
   throw new UsageError(`${missing}, and not a host of ${file}`, hint);

@@ -111,7 +111,7 @@ describe("fleet enable", () => {
       0,
     );
     const { code, stdout } = await enable("*", "--no-trust");
-    expect(stdout).toContain("Next: npx fleet trust a b\n");
+    expect(stdout).toContain("Next:\n  1. To record the SSH keys:\n       npx fleet trust a b\n");
     expect(code).toBe(0);
     expect((await fleet(["check"], "", folder)).stdout).toContain(
       "2 deploy, 1 skip, 0 refused; 0 errors",

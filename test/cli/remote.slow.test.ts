@@ -119,7 +119,7 @@ describe("commands on hosts", () => {
     expect(await fleet("ssh", "unpinned", "true")).toMatchObject({
       code: 2,
       stderr:
-        "fleet: unpinned: no ssh_host_key is pinned\n  npx fleet trust unpinned --file distributed_hosts.yaml\n",
+        "fleet: unpinned: no ssh_host_key is pinned\n  npx fleet trust --file distributed_hosts.yaml unpinned\n",
     });
     expect((await fleet("ssh", "changed", "true")).code).toBe(255);
     expect(servers[1]?.attempts.length).toBe(before);

@@ -61,7 +61,9 @@ describe("fleet sync --write --enable", () => {
     const first = await sync("-s", "prod");
     expect(first.code).toBe(1);
     expect(first.stdout).toMatch(/^vast-1 +new +ssh-ed25519/m);
-    expect(first.stderr).toContain("without --yes\nNext: npx fleet trust vast-1 --stack prod\n");
+    expect(first.stderr).toContain(
+      "without --yes\nNext:\n  1. To record the SSH keys:\n       npx fleet trust --stack prod vast-1\n",
+    );
     expect(read()).not.toContain("ssh_host_key");
     const second = await sync("-s", "prod", "--yes", "--json");
     expect(second.code).toBe(0);

@@ -1,6 +1,5 @@
 /** Words what a run has done about busy hosts, for its plan and its recap. Pure. */
 
-import { shellWord } from "../../../hosts/shellWord";
 import { flagOf, WAIT_FOR_JOBS } from "../../fleet/common/overrides";
 import { condition } from "../../fleet/conditions/catalogue";
 import { type Notice, notice, withAdvice } from "../../fleet/conditions/notice";
@@ -62,8 +61,7 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
             isAboutSwitch: true,
           },
         ];
-  const limitFlag = limit.length > 0 ? ` --limit ${shellWord(limit.join())}` : "";
-  const command = `npx fleet up ${flagOf(WAIT_FOR_JOBS)}${limitFlag} --stack ${shellWord(stack)}`;
+  const command = commandLine({ stack, limit }, "up", flagOf(WAIT_FOR_JOBS));
   const because = hosts.distrust === undefined ? "" : `, because ${hosts.distrust}`;
   return [
     ...[...hosts.failures].map(([host, why]) => notice(SWITCH_UNSETTLED, `${host}: ${why}`)),

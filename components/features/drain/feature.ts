@@ -63,10 +63,10 @@ const collectingStep = (name: string): NextStep => ({
 
 /** Names the command that fetches the data. The leader can do that only while the host is still in the fleet. */
 function collectingAdvice(name: string, { config, inventory }: RunStart): string {
-  const stack = `--stack ${shellWord(pulumi.getStack())}`;
+  const stack = pulumi.getStack();
   if (pulumi.runtime.isDryRun() && carriesTransfers(config))
-    return `Before up, run: npx fleet drain ${name} --collect ${stack}`;
+    return `Before up, run: ${commandLine({ stack }, "drain", name, "--collect")}`;
   const entry = inventory.fleet?.hosts.get(name) as Host;
   const pack = `tar -cC ${shellWord(aiServicePathOf(entry))} --ignore-failed-read data models`;
-  return `To copy it here: npx fleet ssh ${stack} ${name} ${shellWord(pack)} > ${name}.tar`;
+  return `To copy it here: ${commandLine({ stack }, "ssh", name, pack)} > ${name}.tar`;
 }

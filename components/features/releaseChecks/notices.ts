@@ -1,6 +1,5 @@
 /** Words what the checks of a release have found, and what they could not show. Pure. */
 
-import { shellWord } from "../../../hosts/shellWord";
 import { withOverrides } from "../../fleet/common/overrides";
 import { type Notice, notice, nextNotice } from "../../fleet/conditions/notice";
 import {
@@ -11,10 +10,11 @@ import {
 } from "../../fleet/conditions/rolloutHolds";
 import { NO_SINGLE_LEADER } from "../../fleet/conditions/run";
 import { ALL_HOSTS, change, fixThenUp, look, TOPICS } from "../../fleet/conditions/step";
+import { commandLine } from "../../fleet/next/commandLine";
 import { type NextStep } from "../../fleet/next/nextStep";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { type Facts } from "../../host/facts";
-import { type Deploy, forFlag, isCommitId } from "../../host/facts/deploys";
+import { type Deploy, isCommitId } from "../../host/facts/deploys";
 import { releasesIn } from "../../host/facts/history";
 import { type NewError, quoteError } from "../../host/facts/newErrors";
 import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
@@ -149,7 +149,7 @@ export function splitNotices(host: string, wayBack: string): Notice[] {
 }
 
 export function rolledBackNotices(host: string, stack: string): Notice[] {
-  const command = `npx fleet status --history --stack ${shellWord(stack)}`;
+  const command = commandLine({ stack }, "status", "--history");
   return [
     notice(ROLLED_BACK, `${host} has recorded a rollback during this run`),
     nextNotice({
@@ -166,8 +166,11 @@ export function rolledBackNotices(host: string, stack: string): Notice[] {
 export function wayBackFor(deploy: Deploy | undefined, after: Facts | undefined, stack: string) {
   const commit = deploy?.action === "up" ? deploy.from.commit : null;
   const hasPrevious = !after || after.release.previous;
-  const words = hasPrevious || !isCommitId(commit) ? "rollback" : `deploy ${commit} --skip-checks`;
+  const scope = { stack, deployId: deploy?.id };
   const { P2P_ALLOW_QUORUM_LOSS } = process.env;
-  const command = `npx fleet ${words}${forFlag(deploy?.id)} --stack ${shellWord(stack)}`;
+  const command =
+    hasPrevious || !isCommitId(commit)
+      ? commandLine(scope, "rollback")
+      : commandLine(scope, "deploy", commit, "--skip-checks");
   return withOverrides(command, { P2P_ALLOW_QUORUM_LOSS });
 }

@@ -4,6 +4,7 @@ import { INSTALLED_VARIABLE } from "../../fleet/common/overrides";
 import { condition } from "../../fleet/conditions/catalogue";
 import { type FolderOutput, type Member, type Need } from "../../fleet/conditions/member";
 import { byHand } from "../../fleet/conditions/step";
+import { commandLine } from "../../fleet/next/commandLine";
 import { memberWarnings, SIGHTING_TEXT, type Sighting } from "./sighting";
 
 export const MEMBER_OUTDATED = condition({
@@ -95,8 +96,8 @@ export function judgeMember(input: MemberInput): Member {
 
 function howToInstall({ name, needsPassword, isForwarded }: MemberInput): string {
   const install = needsPassword
-    ? `its sudo needs a password, so run npx fleet install ${name}`
-    : `run npx fleet outputs --host ${name} --format node, and its install.sh there`;
+    ? `its sudo needs a password, so run ${commandLine({}, "install", name)}`
+    : `run ${commandLine({}, "outputs", "--host", name, "--format", "node")}, and its install.sh there`;
   return isForwarded
     ? install
     : `${install}; then confirm that with ${INSTALLED_VARIABLE}=${name} npx fleet up`;

@@ -2,6 +2,7 @@
 
 import { type Finding, formatFinding } from "../../../hosts/finding";
 import { type FindingGroup, groupFindings } from "../../../hosts/findingGroups";
+import { shellWord } from "../../../hosts/shellWord";
 import { hostList } from "../../shared/hostList";
 import { type PlanRemarks } from "./planTypes";
 
@@ -87,7 +88,7 @@ export function summarizeFindings(findings: readonly Finding[], file: string): s
     return [
       ...groups.slice(0, shown).map(lineOf),
       ...(more > 0
-        ? [`${file}: ${who}${more} more like these (${code}): npx fleet check ${file}`]
+        ? [`${file}: ${who}${more} more like these (${code}): npx fleet check ${shellWord(file)}`]
         : []),
     ];
   });

@@ -19,8 +19,8 @@ import { stackName } from "../resources/stackRun";
 import { holdTask } from "../run/holdTask";
 import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, type Task } from "../run/task";
-import { isFlagged } from "../state/leader";
 import {
+  isFlagged,
   assignLeader,
   type FormerLeader,
   type LeaderState,
@@ -190,5 +190,8 @@ function stateForNextRun(
 function withRestart(found: Notice, leader: string): Notice {
   const command = commandLine({ stack: stackName() }, "restart", leader);
   const step = change("Restart the leader, so that it gives work to the new hosts", command);
-  return withAdvice(found, `: run npx fleet restart ${leader}`, { ...step, urgency: "leader" });
+  return withAdvice(found, `: run ${commandLine({}, "restart", leader)}`, {
+    ...step,
+    urgency: "leader",
+  });
 }

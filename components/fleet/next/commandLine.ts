@@ -42,7 +42,7 @@ const RUN: Accepted = { limit: true, overrides: SWITCHES };
 const WITH_FILE: Accepted = { file: "option" };
 const ON_HOSTS: Accepted = { file: "option", limit: true, takesHosts: true };
 
-/** Every one of these commands accepts `--stack`. */
+/** Every one of these commands accepts `--stack`, except `import` and `lab`. */
 const ACCEPTED = {
   up: RUN,
   preview: RUN,
@@ -69,19 +69,22 @@ const ACCEPTED = {
   trust: WITH_FILE,
   enable: WITH_FILE,
   prune: WITH_FILE,
-  orphans: WITH_FILE,
+  orphans: { ...WITH_FILE, hasOptionsLast: true },
   sync: WITH_FILE,
   repair: {},
   outputs: {},
   doctor: {},
-  secrets: {},
+  secrets: { hasOptionsLast: true },
   diff: {},
+  import: {},
+  silence: {},
+  lab: {},
   init: { hasOptionsLast: true },
   pin: { hasOptionsLast: true },
 } satisfies Record<string, Accepted>;
 
-/** Names a command, for `sync` together with its provider. */
-export type CommandName = keyof typeof ACCEPTED | `sync ${string}`;
+/** Names a command, for `sync` together with its provider, and for `lab` with its own command. */
+export type CommandName = keyof typeof ACCEPTED | `${"sync" | "lab"} ${string}`;
 
 /** Returns a command for copying. `words` are its own arguments and flags, and are quoted here. */
 export function commandLine(scope: CommandScope, name: CommandName, ...words: string[]): string {

@@ -115,7 +115,9 @@ function typedBy(
           stack && `--stack ${shellWord(stack)}`,
         ]
       : [
-          caller.by === "lab" ? `npx fleet lab up --id ${caller.id}` : commandLine({ stack }, "up"),
+          caller.by === "lab"
+            ? commandLine({}, "lab up", "--id", caller.id)
+            : commandLine({ stack }, "up"),
           limit && `--limit ${limit}`,
           ...overrides.map(flagOf),
         ];

@@ -4,6 +4,7 @@ import { shellWord } from "../../../hosts/shellWord";
 import { hostList } from "../../shared/hostList";
 import { type Notice, nextNotice } from "../conditions/notice";
 import { change } from "../conditions/step";
+import { commandLine } from "../next/commandLine";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated } from "../run/task";
 import { type HeardDaemon } from "./heardDaemons";
@@ -44,21 +45,21 @@ export function completionNotices(
   const state = loopKills ? "waits only for the restart of your training loop" : "is complete";
   const except =
     heard.length > 0 ? `, except for ${oldDaemonsOf(heard.map(({ name }) => name))}` : "";
-  const reason = `the takeover ${state}${except}. Should you ever want the old managers back: \`pulumi config set p2p:state absent ${option}\`, and then \`npx fleet up ${option}\`, for one host with --limit`;
+  const reason = `the takeover ${state}${except}. Should you ever want the old managers back: \`pulumi config set p2p:state absent ${option}\`, and then \`${commandLine({ stack }, "up")}\`, for one host with --limit`;
   return [
     { light: "green", reason },
-    ...tailnetStep(start, option),
+    ...tailnetStep(start, stack, option),
     ...(start.config.source ? [] : [pinStep(start, end, option)]),
   ];
 }
 
 /** Offers `p2p:tailnet` to a team whose hosts are on a tailnet already. */
-function tailnetStep({ config, plan }: RunStart, option: string): Notice[] {
+function tailnetStep({ config, plan }: RunStart, stack: string, option: string): Notice[] {
   const isOnTailnet = [...plan.hosts.values()].some(
     (host) => host.action === "deploy" && host.addresses.tailscale !== null,
   );
   if (config.tailnet || !isOnTailnet) return [];
-  const reason = `runs can add new hosts to your tailnet, while your own devices stay as they are: \`pulumi config set --secret ${option} tailscale:apiKey\`, \`npx fleet pin tailscale ${option}\`, and then \`npx fleet up ${option}\``;
+  const reason = `runs can add new hosts to your tailnet, while your own devices stay as they are: \`pulumi config set --secret ${option} tailscale:apiKey\`, \`${commandLine({ stack }, "pin", "tailscale")}\`, and then \`${commandLine({ stack }, "up")}\``;
   return [{ light: "green", reason }];
 }
 

@@ -1,6 +1,5 @@
 /** Finds whether the leader kills daemons, and says what ends that. Pure. */
 
-import { shellWord } from "../../../hosts/shellWord";
 import { formerId } from "../../host/oldDaemon";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
@@ -148,7 +147,7 @@ export function killNotices(
     return untilRestart(
       leader,
       `the leader was started without the kill guard, so ${kills}`,
-      `. After up, run \`npx fleet restart ${shellWord(name)}\``,
+      `. After up, run \`${commandLine({}, "restart", name)}\``,
       change(
         "Restart the leader, so that it gets the kill guard",
         commandLine({ stack }, "restart", name),

@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { storagePathsOf } from "../../../../hosts/storagePaths";
+import { commandLine } from "../../../fleet/next/commandLine";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type FolderContext } from "../folder";
 
@@ -21,7 +22,7 @@ export function contextOf(
     hosts: [...plan.hosts.keys()],
     storagePaths: Object.values(storagePathsOf(text, host)),
     ...(config.rollout.skipChecks && { skipsChecks: true }),
-    wayBack: `To go back: npx fleet rollback --stack ${pulumi.getStack()}${here}`,
+    wayBack: `To go back: ${commandLine({ stack: pulumi.getStack() }, "rollback")}${here}`,
     ...(isSame ? { stackInventory: { machine: hostname(), inode: String(own.ino) } } : {}),
   };
 }

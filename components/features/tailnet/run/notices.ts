@@ -8,6 +8,7 @@ import { shellWord } from "../../../../hosts/shellWord";
 import { condition, type Condition } from "../../../fleet/conditions/catalogue";
 import { type Notice, notice, withAdvice } from "../../../fleet/conditions/notice";
 import { byHand, fixThenUp } from "../../../fleet/conditions/step";
+import { commandLine } from "../../../fleet/next/commandLine";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { isLockedOut, isNameOf, isOverTailnet } from "../../../host/join";
@@ -220,7 +221,7 @@ function untaggedNotice(
     return { light: "green", reason: short, isBackground: true };
   const patterns = shellWord([...(config.tailnet?.tagHosts ?? []), ...taggable].join(","));
   const option = `--stack ${shellWord(stack)}`;
-  const reason = `${short}. To tag those that SSH reaches without the tailnet, which no run can undo: \`pulumi config set --path p2p:tailnet.tagHosts ${patterns} --plaintext ${option}\`, and then \`npx fleet up ${option}\``;
+  const reason = `${short}. To tag those that SSH reaches without the tailnet, which no run can undo: \`pulumi config set --path p2p:tailnet.tagHosts ${patterns} --plaintext ${option}\`, and then \`${commandLine({ stack }, "up")}\``;
   // The commands are shown when a device is new, and later with --details.
   const isKnown = names.every((name) => previous.tailnet.teamDevices?.[name]);
   return {
