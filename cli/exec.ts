@@ -29,7 +29,7 @@ export function execCommand(): Command {
       notes(
         "A pattern matches hosts that are deployed; any other host can be given by its name. Ctrl-C ends the command on every host.",
         "Control characters are removed from the output, except from a single host's stdout if it goes to a file or, outside CI, to a pipe.",
-        `Exit codes: 0 done, or no more hosts missing or failed than the stack's p2p:policy allows (by default ${DEFAULT_POLICY.maxUnreachable} and ${DEFAULT_POLICY.maxFailed === 0 ? "none" : DEFAULT_POLICY.maxFailed}), 1 more than that, or the inventory cannot be used, 2 wrong usage, 130 interrupted.`,
+        `Exit codes: 0 done, or no more hosts missing or failed than the stack's p2p:policy allows (by default ${DEFAULT_POLICY.maxUnreachable} and ${DEFAULT_POLICY.maxFailed === 0 ? "none" : DEFAULT_POLICY.maxFailed}), 1 more than that, over 50 MB of output for --json, or the inventory cannot be used, 2 wrong usage, 130 interrupted.`,
         "Example: fleet exec 'vast-*,h1' -- df -h /",
       ),
     )

@@ -30,7 +30,11 @@ export interface EverywhereOptions {
 interface HostLines {
   readonly stdout: Buffer[];
   readonly stderr: Buffer[];
+  omittedBytes: number;
 }
+
+/** JSON is printed as one text, so it has at most this much of all hosts' output. */
+const MAX_JSON_BYTES = 50_000_000;
 
 const INTERRUPTED: RemoteExit = { outcome: "failed", code: null, reason: "interrupted" };
 
@@ -55,16 +59,21 @@ export async function runEverywhere(
   const outputByHost = new Map<string, HostLines>();
   const outputs = new Map<string, RemoteOutput>();
   const exits = new Map<string, RemoteExit>();
+  let room = MAX_JSON_BYTES;
   const runOn = async (target: Target): Promise<void> => {
     const { name } = target;
-    const whole: HostLines = { stdout: [], stderr: [] };
+    const whole: HostLines = { stdout: [], stderr: [], omittedBytes: 0 };
     const label = isAlone ? "" : `${colour.dim(pad(name, width))}  `;
     const output = new RemoteOutput(label, print, follow || isAlone);
     outputByHost.set(name, whole);
     outputs.set(name, output);
     const onData = (stream: Stream, chunk: Buffer): void => {
-      if (json) whole[stream].push(chunk);
-      else if (isRaw && stream === "stdout") process.stdout.write(chunk);
+      if (json) {
+        const kept = Math.min(room, chunk.length);
+        if (kept > 0) whole[stream].push(chunk.subarray(0, kept));
+        whole.omittedBytes += chunk.length - kept;
+        room -= kept;
+      } else if (isRaw && stream === "stdout") process.stdout.write(chunk);
       else output.add(stream, chunk);
     };
     exits.set(name, await connector.stream(target.connection, { command, timeout, onData }));
@@ -93,7 +102,13 @@ export async function runEverywhere(
   } finally {
     for (const signal of SIGNALS) process.off(signal, onSignal);
   }
-  return finish().light === "red" ? 1 : 0;
+  const { light } = finish();
+  const cut = [...outputByHost].flatMap(([name, { omittedBytes }]) => (omittedBytes ? name : []));
+  if (cut.length > 0)
+    process.stderr.write(
+      `fleet: the output of ${hostList(cut, SHOWN_HOSTS)} is cut, because the JSON holds ${MAX_JSON_BYTES / 1e6} MB in all; without --json, there is no limit\n`,
+    );
+  return light === "red" || cut.length > 0 ? 1 : 0;
 }
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -117,7 +132,12 @@ function asJson(
     Buffer.concat(outputByHost.get(name)?.[stream] ?? []).toString("utf8");
   const hosts = [...exits].map(([name, exit]) => [
     name,
-    { ...exit, stdout: textOf(name, "stdout"), stderr: textOf(name, "stderr") },
+    {
+      ...exit,
+      stdout: textOf(name, "stdout"),
+      stderr: textOf(name, "stderr"),
+      omittedBytes: outputByHost.get(name)?.omittedBytes || undefined,
+    },
   ]);
   return { light, reasons, hosts: Object.fromEntries(hosts) as object };
 }
