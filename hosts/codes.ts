@@ -250,10 +250,14 @@ const rules = {
     rule: "`ssh_host_key` pins the host's key; without it the host is untrusted and not changed.",
   },
 
-  // This rule concerns the stack's settings file instead of the inventory.
+  // These rules concern the stack's settings file instead of the inventory.
   "setting-outside-config": {
     severity: "error",
     rule: "In `Pulumi.<stack>.yaml` and `Pulumi.yaml`, every `p2p:` setting is below `config:`; Pulumi ignores a setting outside `config:`, or one without its prefix, so the run is refused.",
+  },
+  "variable-converted": {
+    severity: "error",
+    rule: "In those files, a variable's value has quotes if Pulumi would change its text, such as `0123` to `83`, or `9.0` to `9`.",
   },
 } as const satisfies Record<string, Rule>;
 

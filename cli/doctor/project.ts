@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { outsideConfigOf } from "../../components/fleet/settings/outsideConfig";
+import { fileMistakesOf } from "../../components/fleet/settings/fileMistakes";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { NO_IDENTITY_SECRET } from "../../components/fleet/settings/identitySecret";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
@@ -82,7 +82,7 @@ export function checkSettings(stack: string): SettingsChecks {
       ...orElse(
         [
           ...others.map((text) => failed("settings", text, `correct it in ${place}`)),
-          ...outsideConfigOf(folder, basename(stack)).map(straySetting),
+          ...fileMistakesOf(folder, basename(stack)).map(straySetting),
         ],
         ok("settings", imported.length > 0 ? `${file} and its ESC environment` : file),
       ),

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { hasCertificates, previousRun } from "../../components/fleet/run/previousRun";
 import { missingIdentitySecret } from "../../components/fleet/settings/identitySecret";
-import { settingsOutsideConfig } from "../../components/fleet/settings/outsideConfig";
+import { settingsOutsideConfig } from "../../components/fleet/settings/fileMistakes";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { formatFinding } from "../../hosts/finding";
 import { askPassword, canAsk } from "../common/confirm";

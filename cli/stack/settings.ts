@@ -13,7 +13,7 @@ import {
   readSettings,
   type SettingsSource,
 } from "../../components/fleet/settings/fleetSettings";
-import { outsideConfigOf } from "../../components/fleet/settings/outsideConfig";
+import { fileMistakesOf } from "../../components/fleet/settings/fileMistakes";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { presetVariables } from "../../components/fleet/settings/preset";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
@@ -132,7 +132,7 @@ export function loadStackContext(
     ...secretsInClear(names, isEncrypted),
     ...loginsInClear(settings.logins, isEncrypted),
   ];
-  const findings = outsideConfigOf(folder, name);
+  const findings = fileMistakesOf(folder, name);
   let planOptions: PlanOptions | undefined;
   return {
     stack,

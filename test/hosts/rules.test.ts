@@ -12,8 +12,8 @@ const DIRECTORY = join(__dirname, "rules");
 const FILES = readdirSync(DIRECTORY).sort();
 /** Too large for the repository; generated below. */
 const GENERATED: readonly FindingCode[] = ["file-too-large"];
-/** Not about the inventory; test/cli/init.slow.test.ts shows them. */
-const OF_STACKS: readonly FindingCode[] = ["setting-outside-config"];
+/** Not about the inventory; test/cli/init.slow.test.ts and stackFile.test.ts show them. */
+const OF_STACKS: readonly FindingCode[] = ["setting-outside-config", "variable-converted"];
 
 /** Rules about tunnels and devices apply only if these are enabled. */
 const optionsOf = (file: string): PlanOptions => {

@@ -8,7 +8,7 @@ import { DEPLOYMENT } from "../../fleet/common/record";
 import { stackSource } from "../../fleet/resources/source";
 import { type Feature, type RunStart } from "../../fleet/run/hooks";
 import { rollbacksOn } from "../../fleet/run/verdictSources";
-import { stackFileOf } from "../../fleet/settings/outsideConfig";
+import { stackFileOf } from "../../fleet/settings/fileMistakes";
 import { isUnattended } from "../../fleet/settings/unattended";
 import { readState } from "../../fleet/state/read";
 import { shortDigest } from "../../host/digest";

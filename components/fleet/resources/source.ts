@@ -6,7 +6,7 @@ import { stringify } from "yaml";
 import { type ConfigSource } from "../run/fleetConfig";
 import { settingValue } from "../settings/fleetSettings";
 import { SECRETS } from "../settings/secrets";
-import { refuseOutsideConfig } from "./outsideConfig";
+import { refuseFileMistakes } from "./fileMistakes";
 import { internalsOf, isConfigSecret } from "./sdk";
 
 export type Arguments = Readonly<Record<string, unknown>>;
@@ -29,10 +29,10 @@ export function stackSource(): ConfigSource {
   };
 }
 
-/** Returns `stackSource()`, unless the stack's file has a `p2p:` setting that Pulumi ignores. */
+/** Returns `stackSource()`, unless the stack's file has a `p2p:` setting that Pulumi ignores or changes. */
 export function checkedStackSource(): ConfigSource {
   const folder = pulumi.getRootDirectory();
-  if (isAbsolute(folder)) refuseOutsideConfig(folder);
+  if (isAbsolute(folder)) refuseFileMistakes(folder);
   return stackSource();
 }
 

@@ -13,7 +13,7 @@ import { textOf } from "../../../fleet/resources/secretText";
 import { stackSource } from "../../../fleet/resources/source";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { settingValue } from "../../../fleet/settings/fleetSettings";
-import { stackFileOf } from "../../../fleet/settings/outsideConfig";
+import { stackFileOf } from "../../../fleet/settings/fileMistakes";
 import { SECRETS } from "../../../fleet/settings/secrets";
 import { packAgent } from "../../../host/agent";
 import { shortDigest, slowDigest } from "../../../host/digest";

@@ -1,9 +1,14 @@
-/** Finds settings that a run would ignore without a message: those beside `config:`, and those without `p2p:`. */
+/**
+ * Finds the settings that a run would not get as they are written: those beside `config:`, those without `p2p:`, and
+ * variables whose text Pulumi changes.
+ */
 
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { type Document, isMap, isScalar, LineCounter, parseDocument } from "yaml";
+import { type Document, isMap, isScalar, LineCounter } from "yaml";
 import { type Finding, escapeControls, severityOf } from "../../../hosts/finding";
+import { pulumiDocument, valuesOf } from "../../shared/pulumiFiles/pulumiYaml";
+import { convertedVariables } from "./convertedVariables";
 import { SETTINGS } from "./schema";
 import { SECRETS } from "./secrets";
 
@@ -22,7 +27,7 @@ interface ParsedFile {
 
 function parseFile(text: string, file: string): ParsedFile {
   const lineCounter = new LineCounter();
-  return { file, document: parseDocument(text, { lineCounter }), lineCounter };
+  return { file, document: pulumiDocument(text, lineCounter), lineCounter };
 }
 
 /**
@@ -57,6 +62,15 @@ function settingsOfProject(parsed: ParsedFile, project: string): Finding[] {
   });
 }
 
+function converted({ file, document, lineCounter }: ParsedFile): Finding[] {
+  const code = "variable-converted";
+  return convertedVariables(document).map(({ path, offset, message, hint }) => {
+    const { line, col: column } = lineCounter.linePos(offset);
+    const place = { path: escapeControls(path), file, line, column };
+    return { severity: severityOf(code), code, ...place, message, hint };
+  });
+}
+
 /** Returns a finding for each key of the mapping at `path` that has a fault. */
 function findKeys(
   { file, document, lineCounter }: ParsedFile,
@@ -75,15 +89,16 @@ function findKeys(
 }
 
 /**
- * Finds both kinds of ignored settings in Pulumi.yaml and the stack's file. A file that is missing has no findings.
+ * Finds all of these mistakes in Pulumi.yaml and the stack's file. A file that is missing has no findings.
  * @param folder of Pulumi.yaml
  */
-export function outsideConfigOf(folder: string, stack: string): Finding[] {
+export function fileMistakesOf(folder: string, stack: string): Finding[] {
   const project = projectIn(folder);
   const name = settingsOf(project).name ?? "";
   return [project, read(stackFileOf(folder, stack, project))].flatMap((parsed) => [
     ...besideConfig(parsed),
     ...(INIT_PROJECT.test(name) ? settingsOfProject(parsed, name) : []),
+    ...converted(parsed),
   ]);
 }
 
@@ -93,7 +108,7 @@ export function stackFileOf(folder: string, stack: string, project = projectIn(f
 }
 
 const settingsOf = ({ document }: ParsedFile): { name?: string; stackConfigDir?: string } =>
-  document.toJS() ?? {};
+  (document.errors.length > 0 ? undefined : valuesOf(document)) ?? {};
 
 const projectIn = (folder: string): ParsedFile => read(join(folder, "Pulumi.yaml"));
 
