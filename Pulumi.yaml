@@ -221,10 +221,10 @@ config:
   standby:
     default: ""
     description: >-
-      The voter that keeps a copy of the leader's data: its name, or a mapping with host. If it is set, moving
-      the leader also moves the data (docs/operate/standby.md). Keys: host (required), interval (60), maxAge
-      (600), generations (24), keepDays (14), games (false), databases ([]), files ([]), archives (none),
-      maxDatabase (1G).
+      The voter that keeps a copy of the leader's data: its name, or a mapping with host. It can replace a
+      leader that is lost (docs/operate/standby.md). Keys: host (required), interval (60), maxAge (600),
+      generations (24), keepDays (14), games (true), databases ([]), files ([]), archives (none), maxDatabase
+      (1G).
   env:
     type: object
     default: {}

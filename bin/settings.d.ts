@@ -345,7 +345,7 @@ export interface Settings {
       >
     >
   >;
-  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. If it is set, moving the leader also moves the data ([docs/operate/standby.md](docs/operate/standby.md)). */
+  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. It can replace a leader that is lost ([docs/operate/standby.md](docs/operate/standby.md)). */
   readonly standby?: Input<
     | string
     | {
@@ -359,7 +359,7 @@ export interface Settings {
         readonly generations?: Input<number>;
         /** How many days the standby keeps a file after it has vanished from the leader. */
         readonly keepDays?: Input<number>;
-        /** Also copy `data/games/canonical_*.db`. */
+        /** Keep `data/games/canonical_*.db`, in the room that the other files leave. */
         readonly games?: Input<boolean>;
         /** Patterns for further SQLite databases. */
         readonly databases?: Input<readonly Input<string>[]>;
