@@ -4,6 +4,7 @@ from agent import state
 from agent.dry_start import programs, starters, units
 from agent.journal import Failed, Run
 from agent.network import ports
+from agent.paths import VENV
 from agent.phases import drain
 from agent.python import local_packages, runtime, runtime_switch
 from agent.release import health, history, release, restore_watch, running_jobs, switch_steps, switching, versions
