@@ -31,7 +31,7 @@ it("accepts settings that are merged from an anchor", async () => {
 it("refuses a variable that Pulumi would change, and accepts both spellings that it offers", async () => {
   const { code, stdout } = await check("  p2p:env:\n    BATCH: 0123\n");
   expect(code).toBe(1);
-  expect(stdout).toContain("Pulumi.prod.yaml:3:12: p2p:env.BATCH");
+  expect(stdout).toContain("Pulumi.prod.yaml:3:12 p2p:env.BATCH");
   expect(stdout.replace(/\s+/g, " ")).toContain('or "83", which restarts nothing');
   for (const value of ['"0123"', '"83"'])
     expect((await check(`  p2p:env:\n    BATCH: ${value}\n`)).code).toBe(0);
