@@ -7,11 +7,14 @@ from __future__ import annotations
 
 import os
 import re
-from typing import Iterable, Iterator, NamedTuple
 
 from agent.paths import NEXT_SOURCE
 from agent.python import requirements
 from agent.system import files
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Iterable, Iterator
 
 # Python reads an editable folder's code in place, so only these decide what pip installs.
 PACKAGING_FILES = ("pyproject.toml", "setup.cfg", "setup.py")
@@ -23,11 +26,11 @@ LINE = re.compile(
 )
 
 
-class Package(NamedTuple):
+class Package:
     """`kind` is "editable", "named", or "offered" for a wheel in a folder of `--find-links`."""
 
-    path: str
-    kind: str
+    def __init__(self, path: str, kind: str) -> None:
+        self.path, self.kind = path, kind
 
     def counted(self) -> list[str]:
         """Returns the paths whose change makes pip install something else."""

@@ -272,8 +272,7 @@ def may_have_torch(user: str) -> bool:
     """Checks cheaply for a file named like torch on the search path, without starting Python."""
     folders = state.load()["searchPath"]
     of_user = files.matching(files.account(user).pw_dir + "/.local/lib/*/site-packages")
-    names = (name for folder in folders + of_user for name in files.fitting(folder, "", ""))
-    return not folders or any("torch" in name for name in names)
+    return not folders or any(files.matching(folder + "/*torch*") for folder in folders + of_user)
 
 
 def named_paths(request: dict[str, Any], top: str) -> list[str]:

@@ -32,22 +32,9 @@ def read(path):
 
 
 def matching(pattern):
-    """Like glob.glob for patterns with one `*` in a name, without its regular expressions."""
-    found = [""]
-    for part in pattern.split("/")[1:]:
-        head, star, tail = part.partition("*")
-        names = (lambda folder: fitting(folder or "/", head, tail)) if star else (lambda folder: [part])
-        found = ["%s/%s" % (folder, name) for folder in found for name in names(folder)]
-    return found if star else [path for path in found if os.path.lexists(path)]
-
-
-def fitting(folder, head, tail):
-    """Names in a folder; hidden ones only where the pattern names the dot."""
-    try:
-        names = os.listdir(folder)
-    except OSError:
-        return []
-    return [name for name in names if name.startswith(head) and name.endswith(tail) and len(name) >= len(head + tail) and (head or name[0] != ".")]
+    """Like glob.glob, but only `*` is special, because users' paths may have brackets."""
+    import glob
+    return glob.glob("*".join(map(glob.escape, pattern.split("*"))))
 
 
 def text_of(path):
