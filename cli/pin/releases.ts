@@ -1,11 +1,10 @@
 /** Reads versions and checksums from what vendors and mirrors publish. Pure. */
 
+import { compareVersions } from "../../components/shared/version";
+
 /** Returns whether a text is a release's version. Pre-releases have a suffix, such as `-rc.0` or `-RC.3`. */
 export const isVersion = (text: string): boolean => /^\d+\.\d+\.\d+$/.test(text);
 export const isChecksum = (text: string): boolean => /^[0-9a-f]{64}$/.test(text);
-
-export const compareVersions = (a: string, b: string): number =>
-  a.localeCompare(b, "en", { numeric: true });
 
 /** Returns the highest version, not the latest: Prometheus and NATS also publish patches of older versions. */
 export function newestOf(tags: readonly string[]): string | undefined {

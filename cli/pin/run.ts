@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { MACHINE_TYPES, type ProgramName } from "../../components/host/pinnedPrograms";
 import { textDiff } from "../../components/shared/diff";
 import { singleLine } from "../../components/shared/untrusted";
+import { compareVersions } from "../../components/shared/version";
 import { printJson } from "../common/terminal";
 import { UsageError } from "../common/usageError";
 import { replaceFile } from "../trust/replaceFile";
@@ -20,7 +21,6 @@ import {
   unavailable,
   withCompanions,
 } from "./pins";
-import { compareVersions } from "./releases";
 import { PinError } from "./site";
 import { mirrorSites, PinSource, vendorSites } from "./source";
 import {

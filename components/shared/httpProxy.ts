@@ -1,7 +1,8 @@
 /** The proxy of the operator's machine: HTTPS_PROXY, HTTP_PROXY and NO_PROXY, which Node's fetch ignores. */
 
-import { BlockList, isIP } from "node:net";
+import { isIP } from "node:net";
 import type { Dispatcher } from "undici";
+import { contains } from "./addressRanges";
 import { whyNoAnswer } from "./httpErrors";
 
 /** Hosts that are never reached through a proxy, which would look for them on its own machine. */
@@ -42,18 +43,9 @@ function matches(entry: string, host: string, port: string): boolean {
   const [, bracketed, plain, onlyPort] = /^(?:\[(.*)\]|([^:]*))(?::(\d+))?$/.exec(entry) ?? [];
   if (onlyPort !== undefined && onlyPort !== port) return false;
   const name = bracketed ?? plain ?? entry;
-  if (isIP(host) !== 0) return isInRange(host, name);
+  if (isIP(host) !== 0) return contains(name, host);
   const domain = name.replace(/^\*?\./, "");
   return domain !== "" && (host === domain || host.endsWith(`.${domain}`));
-}
-
-function isInRange(address: string, range: string): boolean {
-  const [family, size] = isIP(address) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
-  const [, network = "", bits = size] = /^([^/]*)(?:\/(\d+))?$/.exec(range) ?? [];
-  if (isIP(network) !== isIP(address) || Number(bits) > size) return false;
-  const list = new BlockList();
-  list.addSubnet(network, Number(bits), family);
-  return list.check(address, family);
 }
 
 /**

@@ -5,9 +5,11 @@ import { version } from "../../package.json";
 
 export const VERSION: string = version;
 
-/** Returns whether the first of two versions, such as `3.99.0` and `3.248.0`, is the older one. */
-export const isOlder = (one: string, other: string): boolean =>
-  one.localeCompare(other, "en", { numeric: true }) < 0;
+/** Orders versions from the oldest on, such as `3.99.0` before `3.248.0`. */
+export const compareVersions = (one: string, other: string): number =>
+  one.localeCompare(other, "en", { numeric: true });
+
+export const isOlder = (one: string, other: string): boolean => compareVersions(one, other) < 0;
 
 /**
  * Raise it whenever an older version would misread or destroy something that this one stores. 0.1.0 wrote format 1,

@@ -5,9 +5,10 @@
  * Rules: components/features/tailnet/README.md#the-policy
  */
 
+import { contains, overlaps } from "../../shared/addressRanges";
 import { isCertain } from "./access/access";
 import { opensPort, TailnetPolicy } from "./access/policy";
-import { contains, overlaps, TAILNET_RANGES } from "./access/ranges";
+import { TAILNET_RANGES } from "./access/ranges";
 import { fieldsOf, splitPorts } from "./access/rules";
 import { INTERNET, type Peer, subnetPeer, tagPeer, stringsIn } from "./access/selectors";
 import { inlineJson } from "./edit";

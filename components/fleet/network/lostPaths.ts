@@ -1,9 +1,10 @@
 /** Predicts which nodes a change of the relays or the firewall would cut off from the leader or a voter. Pure. */
 
-import { BlockList, isIP } from "node:net";
+import { isIP } from "node:net";
 import { isPrivate } from "../../../hosts/plan/addresses";
 import { type Network, type Outage, reaches } from "../../../hosts/plan/reach";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { contains } from "../../shared/addressRanges";
 
 export interface NetworkChange {
   readonly before: Network;
@@ -81,15 +82,7 @@ function withAllowed(network: Network): Network {
     const address = from.addresses.direct ?? from.connection.host;
     if (!isIP(address) || (isPrivate(address) && !isPrivate(to.addresses.direct ?? "")))
       return false;
-    return ranges.some((range) => isInRange(address, range));
+    return ranges.some((range) => contains(range, address));
   };
   return { ...network, isAllowed };
-}
-
-function isInRange(address: string, range: string): boolean {
-  const [start = "", length] = range.split("/");
-  const [family, bits] = isIP(start) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
-  const list = new BlockList();
-  list.addSubnet(start, Number(length ?? bits), family);
-  return list.check(address, family);
 }

@@ -3,6 +3,7 @@
  * Pure.
  */
 
+import { contains, overlaps } from "../../../shared/addressRanges";
 import {
   type Access,
   ALLOWED,
@@ -13,7 +14,7 @@ import {
   dependsOn,
   isCertain,
 } from "./access";
-import { contains, isPolicyRange, overlaps, TAILNET_RANGES } from "./ranges";
+import { isPolicyRange, TAILNET_RANGES } from "./ranges";
 
 /** One end of a connection. */
 export interface Peer {

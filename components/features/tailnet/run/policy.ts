@@ -1,7 +1,7 @@
 /** Decides about the tailnet's policy in a run: collects the files and API responses that the decision needs. */
 
-import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
+import { decodeText } from "../../../../hosts/encoding";
 import { resolve } from "node:path";
 import { tagOf, voterTag } from "../../../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../../../hosts/plan/types";
@@ -158,8 +158,11 @@ function whyRefusedHostsBlockWrite({
 /** Reads the base policy. A byte order mark, which Windows editors may add and HuJSON does not allow, is dropped. */
 function readBase(path: string): string {
   const bytes = readFileSync(path);
-  if (!isUtf8(bytes)) throw new PolicyTextError(`${path} is not UTF-8 text`);
-  return bytes.toString("utf8").replace(/^\uFEFF/, "");
+  try {
+    return decodeText(bytes);
+  } catch {
+    throw new PolicyTextError(`${path} is not UTF-8 text`);
+  }
 }
 
 function isFileError(error: unknown): error is Error {

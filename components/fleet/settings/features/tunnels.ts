@@ -2,6 +2,7 @@
 
 import { domainToASCII } from "node:url";
 import * as z from "zod";
+import { isOlder } from "../../../shared/version";
 import { entryHostname, whyUnusable } from "../../../../hosts/plan/tunnelNames";
 import { choice, count, feature, flag, mapping, optional, text } from "../kinds";
 
@@ -26,12 +27,8 @@ const CHECKSUMS = "the binary's checksum for x86_64, aarch64 or both";
 const FIRST_WITH_TOKEN_FILE = "2025.4.0";
 
 function hasTokenFile(version: string): boolean {
-  const order = (release: string): number => {
-    const [year = 0, month = 0] = release.split(".").map(Number);
-    return year * 100 + month;
-  };
   // A text of another form is reported by the check of the format.
-  return !RELEASE.test(version) || order(version) >= order(FIRST_WITH_TOKEN_FILE);
+  return !RELEASE.test(version) || !isOlder(version, FIRST_WITH_TOKEN_FILE);
 }
 
 /** The zone's name is converted to lower case and ASCII (`xn--` for other letters). */
