@@ -25,13 +25,15 @@ describe("fleet plan --stack", () => {
     writeFileSync(join(folder, "Pulumi.prod.yaml"), STACK);
     writeFileSync(join(folder, "Pulumi.relay.yaml"), `${STACK}  p2p:relay: on\n`);
     writeFileSync(join(folder, "Pulumi.bad.yaml"), STACK.replace("zone: example.com", "zone: 7"));
-    writeFileSync(join(folder, "Pulumi.bare.yaml"), "config:\n  p2p:inventory: x.yaml\n");
+    writeFileSync(join(folder, "Pulumi.bare.yaml"), "config:\n  p2p:paths: {enabled: false}\n");
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
   it("shows number, address and paths, also those that the stack will create", async () => {
     const { code, stdout } = await plan("--stack", "org/p2p/prod");
-    expect([code, stdout]).toEqual([
+    const [hosts, preset] = stdout.split(/\n(?=p2p:ringrift)/);
+    expect(preset).toContain("p2p:copies.games");
+    expect([code, hosts]).toEqual([
       0,
       `HOST  PROVIDER  ACTION  SUPERVISOR  TRANSPORT         LISTENS   VOTER  REASON
 c1    unknown   deploy  own         cloudflare+relay  loopback  yes    status: ready
@@ -59,7 +61,7 @@ entry        c1 h1
     expect(stdout).toContain("\nrelays       h1\n  used by    c1 (h1)\n");
   });
 
-  it("equals the plan without a stack when the stack creates nothing", async () => {
+  it("equals the plan without a stack when the stack creates nothing, not even forwarders", async () => {
     const bare = await plan("-s", "bare");
     expect(bare).toEqual(await plan());
     expect(bare.stdout).toContain(

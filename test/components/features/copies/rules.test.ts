@@ -9,7 +9,9 @@ import { RINGRIFT_COPIES } from "../../../../components/ringrift/copies";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 
 const { games: GAMES, "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;
-const PATHS = { identitySecret: "", paths: '{"enabled":true}' };
+/** Without the preset, a stack has only the rules that a test gives it. */
+const PATHS = { ringrift: "false" };
+const NO_PATHS = { paths: '{"enabled":false}' };
 const HOSTS = [
   { name: "l", action: "deploy", coordinator: true, trains: true },
   { name: "gpu-1", action: "deploy", coordinator: false, trains: true },
@@ -107,9 +109,9 @@ describe("p2p:copies", () => {
 it.each<[unknown, Record<string, string>, boolean, string | undefined]>([
   [{}, PATHS, false, "p2p:copies has no rules"],
   [{}, PATHS, true, undefined],
-  [{}, {}, false, undefined],
+  [{}, NO_PATHS, false, undefined],
   [RINGRIFT_COPIES, PATHS, false, undefined],
-  [RINGRIFT_COPIES, {}, true, "without transfers: turn on the path forwarders"],
+  [RINGRIFT_COPIES, NO_PATHS, true, "without transfers: turn on the path forwarders"],
   [RINGRIFT_COPIES, { ...PATHS, inventoryCopy: "whole" }, true, "inventoryCopy to without-ssh"],
   [{ m: { ...MODELS, to: "gpu_*" } }, PATHS, true, "p2p:copies.m.to: gpu_* matches no worker"],
 ])("a run with %j and %j, told before: %s, says: %s", (copies, others, wasTold, notice) => {

@@ -47,7 +47,9 @@ describe("the setting", () => {
   });
 
   it("needs transfers", () => {
-    expect(read("b").missing).toEqual([expect.stringMatching(/^p2p:standby: needs transfers: /)]);
+    expect(read("b", { transfers: "off" }).missing).toEqual([
+      expect.stringMatching(/^p2p:standby: needs transfers: /),
+    ]);
   });
 
   it("takes a voter that does not train", () => {
