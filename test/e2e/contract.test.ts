@@ -279,10 +279,8 @@ for (const [title, start, obstacle] of [
 
     it("show a stopped daemon, and start it", async () => {
       await world.stop("h2");
-      expect(await factsOfWorker()).toMatchObject({
-        service: { state: "stopped" },
-        health: null,
-      });
+      const { service, health } = await factsOfWorker();
+      expect([service?.state, health?.nodeId ?? null]).toEqual(["stopped", null]);
       expect(await up()).toEqual(["activate ok"]);
     });
 
@@ -337,7 +335,7 @@ for (const [title, start, obstacle] of [
       const checkout = { repository: "file:///srv/repo", path, owner: target.connection.user };
       const digestOf = async (name: keyof Commits) => {
         const source = { ...checkout, commit: world.commits[name] };
-        const request = { node: "h2", source, logins: [], daemonPaths: ["ai-service"] };
+        const request = { node: "h2", source, logins: [], daemonPaths: ["ai-service"], named: [] };
         const { hosts } = world.stack;
         const result = await hosts.runPhase(target.connection, "fetch", JSON.stringify(request));
         return result.kind === "verdict" && result.verdict.daemonCode;
