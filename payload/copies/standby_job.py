@@ -110,7 +110,7 @@ class StandbyJob(StoreJob):
             checked_dbs = self._publish(store)
             self.clear_lag()
         if checked_dbs is not None:
-            self._make_room(store, pending)
+            self._make_room(pending)
             with self._refreshing_databases(store, began) as has_refreshed:
                 on_time = self._copy_large_files(pending, deadline)
             if has_refreshed.is_set():
@@ -132,7 +132,7 @@ class StandbyJob(StoreJob):
             store.update({"error": error})
         return on_time
 
-    def _make_room(self, store: Store, pending: list[Entry]) -> None:
+    def _make_room(self, pending: list[Entry]) -> None:
         """Lets games give way to the other files, unless this host is about to lead with them."""
         games, record = self.standby.games, self.host.leader()
         if games is None or self.is_move or (record and record.leader.node == self.host.name):
@@ -140,7 +140,7 @@ class StandbyJob(StoreJob):
         hopeless = {path for path, one in self.failures.items() if one.kind in ("damaged", "size")}
         large = [one for one in pending if self._is_large(one.path) and one.path not in hopeless]
         with contextlib.suppress(CopyError, SourceBusy):
-            make_room(store, large, lambda: self.source.list_files(games).entries)
+            make_room(self.host, self.source, games, large)
 
     @contextlib.contextmanager
     def _refreshing_databases(self, store: Store, began: float) -> Iterator[threading.Event]:

@@ -9,15 +9,16 @@ Rules: components/features/copies/README.md
 from __future__ import annotations
 
 import os
-from typing import Callable
 
-from copies.copy_host import log
-from copies.copy_rules import CopyError, size_text
+from copies.copy_host import Host, log
+from copies.copy_receipts import Receipt, load_current
+from copies.copy_rules import CopyError, Rule, size_text
+from copies.copy_source import Source
 from copies.copy_space import CAP_PERCENT, space_below_cap
 from copies.standby_manifest import Manifest
-from copies.standby_retention import GAMES, has_halved, purgeable
+from copies.standby_retention import GAMES, purgeable
 from copies.standby_spares import spares
-from copies.standby_store import Store, remove
+from copies.standby_store import LATEST, Store, remove
 from copies.standby_trash import Trash, bytes_freed
 from forwarder.transfers.transfer_listing import Entry
 
@@ -54,21 +55,38 @@ def room_needed(entries: list[Entry], held: dict[str, int], most: int) -> int:
     return peak
 
 
-def make_room(store: Store, entries: list[Entry], list_games: Callable[[], list[Entry]]) -> None:
+def still_on_leader(manifest: Manifest, entry: Entry, receipt: Receipt | None) -> bool:
     """
-    Drops games from the copy until these files fit. It drops only games that the leader still has,
-    so never a last copy. Call it with the store's lock.
+    Tells whether the leader has these games as the copy has them, or more. A file of the same size
+    proves nothing, because deleting rows does not shrink a database.
     """
+    item = manifest.files[entry.path]
+    is_same = receipt is not None and (receipt.version, receipt.stamp) == (
+        entry.version,
+        item.stamp,
+    )
+    # A version begins with the size of the file itself. `entry.size` includes the WAL.
+    size = entry.version.partition("-")[0]
+    return is_same or (size.isdigit() and int(size) > os.path.getsize(manifest.object_of(item)))
+
+
+def make_room(host: Host, source: Source, rule: Rule, entries: list[Entry]) -> None:
+    """
+    Drops the games of `rule` from the copy until these files fit, but never a last copy. Call it
+    with the store's lock. Raises CopyError and SourceBusy.
+    """
+    store = Store(host.access().service)
     if not entries or shortfall(store, sum(one.size for one in entries)) <= 0:
         return
     manifest = Manifest(store)
     held = sizes_in(manifest)
     if not manifest.is_current or not any(path.startswith(GAMES) for path in held):
         return
+    receipts = load_current(host, rule, LATEST, set(held))
     games = {
         one.path: held[one.path]
-        for one in list_games()
-        if one.path in held and not has_halved(one.size, held[one.path])
+        for one in source.list_files(rule).entries
+        if one.path in held and still_on_leader(manifest, one, receipts.get(one.path))
     }
     room = space_below_cap(store.folder) + bytes_freed(one.file for one in spares(store))
     kept = sum(group[0].size for group in purgeable(Trash(store).files))
@@ -84,7 +102,7 @@ def drop(store: Store, manifest: Manifest, path: str) -> None:
     """Removes games from the copy as missing, and not as deleted by the leader."""
     del manifest.files[path]
     coverage = manifest.coverage.setdefault("games", {"at": None, "bytes": 0, "missing": {}})
-    coverage["at"], coverage["missing"][path] = None, f"{path}: {NO_ROOM}"
+    coverage["missing"][path] = f"{path}: {NO_ROOM}"
     manifest.save()
     remove(os.path.join(store.latest, path))
     log(f"{path} is no longer kept: {NO_ROOM}")

@@ -125,6 +125,7 @@ class Month(unittest.TestCase):
             "sys.stdout": mock.Mock(),
             **dict.fromkeys(
                 "os.fsync copies.copy_job.log copies.standby_trash.log copies.copy_landing.is_open"
+                " copies.standby_room.log"
                 " copies.standby_restore.is_open copies.copy_displaced.log".split(),
                 lambda _: None,
             ),
@@ -208,6 +209,7 @@ class Month(unittest.TestCase):
         asked = standby_move.OldLeader(old, Tenure(old.term, False, True))
         with self.removals_checked(), mock.patch.object(standby_move, "latest_leader") as find:
             find.return_value = asked
+            # The old leader has stopped, so a file that does not fit holds nothing.
             self.assertIsNone(standby_move.prefetch(new.host, new.rules, old.name))
             standby_move.take_over(new.host, new.rules, old.term + 1)
         problems, found = new.host.read("state/copies/restore.json")["problems"], new.in_use()
@@ -289,7 +291,11 @@ class Month(unittest.TestCase):
             newer = [one for one in after if one.path == gone.path and self.last_had[one] >= had]
             has_copy = any(2 * one.amount >= gone.amount for one in newer)
             is_over = self.now - had > KEPT_DAYS * DAY and (is_training or self.accepted_at > had)
-            if not (has_copy or is_over):
+            # Games give way to other files, as long as the leader has at least as many.
+            on_leader = [one.amount for one in current if one.path == gone.path]
+            is_games = gone.path.startswith("data/games/") and node is self.standby
+            gave_way = is_games and sum(on_leader) >= gone.amount and node.percent() > 82
+            if not (has_copy or is_over or gave_way):
                 self.assertTrue(is_training and 82 < node.percent() < 85 + SMALL_FILES, gone)
                 self.assertIn(gone.path, self.told(node)["purged"]["paths"])
 

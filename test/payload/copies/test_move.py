@@ -150,3 +150,12 @@ class Room(WithGames):
         self.write(SAMPLES, 5)
         self.assertEqual(self.sync(), set())
         self.assertEqual([one.path for one in Trash(self.store).files], [GAMES])
+
+    def test_games_stay_if_the_leader_may_have_deleted_rows_in_place(self):
+        self.write(GAMES, 12)
+        self.sync()
+        self.leader.write(GAMES, archive("y" * 12 * PERCENT))
+        self.write(SAMPLES, 5)
+        self.assertEqual(self.sync(), {GAMES})
+        self.write(GAMES, 12.1)
+        self.assertEqual(self.sync(), {SAMPLES})
