@@ -16,6 +16,7 @@ import {
 import { type FleetPlan } from "./plan/types";
 import { PRICE_KEY } from "./price";
 import { SCOPE_KEY } from "./providers";
+import { removeSecrets } from "./removeSecrets";
 
 const SSH_KEYS = ["ssh_host", "ssh_port", "ssh_user", "ssh_key", "ssh_host_key", "ssh_jump"];
 
@@ -24,6 +25,8 @@ const TAILNET_KEYS = ["tailscale_ip", "tailscale_ipv6"];
 
 const LEADER_KEY = "preferred_leader";
 const MERGE = "<<";
+/** The daemon passes this to cloudflared when it logs in to a host behind Cloudflare Access. */
+const SERVICE_TOKEN_KEY = "cloudflare_service_token_secret";
 
 /** `fleet sync` records these keys, and only the machine that runs Pulumi needs them. */
 const SYNC_KEYS: readonly string[] = [PRICE_KEY, SCOPE_KEY];
@@ -34,12 +37,14 @@ export interface CopyOptions {
   readonly isForwarded: boolean;
   /** Whether the forwarders also carry the daemon's rsync calls. */
   readonly hasTransfers: boolean;
+  /** The service tokens stay, unlike all other secrets. @default false */
+  readonly keepsServiceTokens?: boolean;
 }
 
 type Plan = Pick<FleetPlan, "hosts" | "coordinator" | "failover">;
 
 /**
- * Returns the daemon's copy of the inventory, with comments and order kept; null if it gets no file.
+ * Returns the daemon's copy of the inventory, with comments and order kept, but no secrets; null if it gets no file.
  * @param text a valid inventory
  */
 export function inventoryCopy(text: string, plan: Plan, options: CopyOptions): string | null {
@@ -48,7 +53,11 @@ export function inventoryCopy(text: string, plan: Plan, options: CopyOptions): s
   const isEdited = setPreferredLeader(document, plan.coordinator) || plan.failover !== undefined;
   if (plan.failover) promote(document, plan.failover.to);
   const hadSyncKeys = SYNC_KEYS.some((key) => text.includes(key)) && removeSyncKeys(document);
-  if (options.copy === "whole" && !isEdited && !hadSyncKeys) return text;
+  const hadSecrets = removeSecrets(
+    document,
+    options.keepsServiceTokens ? SERVICE_TOKEN_KEY : undefined,
+  );
+  if (options.copy === "whole" && !isEdited && !hadSyncKeys && !hadSecrets) return text;
   if (options.copy === "without-ssh")
     removeKeys(document, options.isForwarded ? [...SSH_KEYS, ...TAILNET_KEYS] : SSH_KEYS);
   if (options.hasTransfers) addAddresses(document, plan);

@@ -2,7 +2,7 @@
 
 import { type ResourceValidationPolicy } from "@pulumi/policy";
 import { hasLogin } from "../hosts/logins";
-import { SECRET_VALUE } from "../hosts/rules/secrets";
+import { SECRET_VALUE } from "../hosts/secrets";
 import { connects, isCommand, type ResourceProperties, textsOf } from "./hostCommand";
 
 /** `token=…`, `--password …` with a literal value instead of a variable. */

@@ -1,10 +1,11 @@
 /** Builds the stable JSON of `fleet plan --json` (docs/reference/json.md), in which every host has the same keys. */
 
 import { type Division } from "../../components/fleet/run/shard/parts";
-import { maskLogins } from "../../hosts/logins";
+import { hasLogin, maskLogins } from "../../hosts/logins";
 import { NO_ADDRESSES } from "../../hosts/plan/addresses";
 import { shownAction } from "../../hosts/plan/selfManaged";
 import { type FleetPlan, type HostPlan } from "../../hosts/plan/types";
+import { shownValue } from "../../hosts/secrets";
 
 export function planJson(plan: FleetPlan): object {
   const isRelayed = [...plan.hosts.values()].some(
@@ -85,7 +86,10 @@ function hostJson(host: HostPlan): object {
   return {
     ...Object.fromEntries(PUBLIC_FIELDS.map((field) => [field, host[field]])),
     environment: Object.fromEntries(
-      Object.entries(host.environment).map(([name, value]) => [name, maskLogins(value)]),
+      Object.entries(host.environment).map(([name, value]) => [
+        name,
+        hasLogin(value) ? maskLogins(value) : shownValue(name, value),
+      ]),
     ),
     action: shownAction(host),
     connection: host.connection.host === "" ? null : host.connection,

@@ -45,12 +45,12 @@ export class Checkout {
    * Returns the version of a file that has this digest. Versions that are older than the checkout do not count, because
    * a person who has pulled or committed a change may be about to deploy it.
    */
-  find(path: string, digest: string): string | undefined {
+  find(path: string, digest: string, digestOf = fileDigest): string | undefined {
     const range = [`--max-count=${SEARCHED_VERSIONS}`, `${this.base}..${this.branch}`];
     const newer = git(this.folder, "rev-list", "--full-history", ...range, "--", path);
     for (const commit of [...newer.split("\n").filter(Boolean), this.base]) {
       const text = this.textAt(commit, path);
-      if (text !== undefined && fileDigest(text) === digest) return text;
+      if (text !== undefined && digestOf(text) === digest) return text;
     }
     return undefined;
   }

@@ -11,6 +11,7 @@ import { relative, resolve } from "node:path";
 import {
   fileDigest,
   INVENTORY,
+  inventoryDigest,
   PROGRAM,
   programDigest,
 } from "../../components/features/repair/programDigest";
@@ -59,13 +60,13 @@ function findConfirmedFiles(stack: string, { stackFile, inputs }: Confirmation) 
 
   let checkout: Checkout | undefined;
   const texts = new Map<string, string>();
-  const confirmedText = (file: string, digest = ""): string => {
+  const confirmedText = (file: string, digest = "", digestOf = fileDigest): string => {
     const path = relative(folder, existsSync(file) ? realpathSync(file) : file);
     const local = textIn(folder, path);
-    if (local !== undefined && fileDigest(local) === digest) return local;
+    if (local !== undefined && digestOf(local) === digest) return local;
     checkout ??= Checkout.fetch(folder);
     if (checkout.isEdited(path)) throw new UsageError(`${path} has a local edit`);
-    const text = checkout.find(path, digest);
+    const text = checkout.find(path, digest, digestOf);
     if (text === undefined)
       throw new UsageError(
         `no new commit of ${checkout.branch} has the confirmed ${path}, which may not be pushed yet`,
@@ -76,6 +77,10 @@ function findConfirmedFiles(stack: string, { stackFile, inputs }: Confirmation) 
 
   const { values } = readOwnFiles(stack, confirmedText(own.file, stackFile));
   const inventory = (own.imported.includes("inventory") ? own.values : values).get("inventory");
-  confirmedText(resolve(folder, inventory || DEFAULT_INVENTORY), inputs[INVENTORY]);
+  confirmedText(
+    resolve(folder, inventory || DEFAULT_INVENTORY),
+    inputs[INVENTORY],
+    inventoryDigest,
+  );
   return { checkout, texts };
 }

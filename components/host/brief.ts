@@ -15,6 +15,8 @@ import {
   type RenderedService,
   type SecretsSpec,
 } from "./spec";
+import { replaceSecrets } from "../../hosts/secrets";
+import { withoutTokens } from "./urlCredentials";
 
 /** A firewall's list with more addresses than this is shortened to its ranges. */
 const MAX_ADDRESSES = 20;
@@ -82,6 +84,7 @@ const shortFile = ({ path, digest }: Pick<ManagedFile, "path" | "digest">) => ({
 function shortActivate({ state, node, digest, release, takeover }: ActivatePresent) {
   const { service, files, services, ...rest } = withoutEmpty(release);
   const short = {
+    launch: { ...release.launch, environment: replaceSecrets(release.launch.environment) },
     service: shortened(sha256(service)),
     files: files.map(shortFile),
     ...(services
@@ -100,14 +103,17 @@ function withoutEmpty<T extends object>(value: T): T {
 }
 
 function shortPrepare(spec: PreparePresent) {
-  const { state, node, aptMirror, source, manager, firewall } = spec;
-  const { interpreter, required, wanted, index, requirements = null } = spec.python;
+  const { state, node, manager, firewall, addressTokens } = spec;
+  const shown = <T>(value: T): T =>
+    addressTokens ? (JSON.parse(withoutTokens(JSON.stringify(value), addressTokens)) as T) : value;
+  const [aptMirror, source] = shown([spec.aptMirror, spec.source]);
+  const { interpreter, required, wanted, index, requirements = null } = shown(spec.python);
   const python = withoutEmpty({ interpreter, required, wanted, index, requirements });
   return {
     ...withoutEmpty({ state, node, python, aptMirror, source, manager }),
     files: spec.files.map(shortFile),
     tools: spec.tools.map(({ name, version }) => ({ name, version })),
-    services: spec.services.map(shortService),
+    services: shown(spec.services.map(shortService)),
     firewall: firewall && shortFirewall(firewall),
     ...(spec.transfers ? { readableByNodes: spec.transfers.folders } : {}),
   };

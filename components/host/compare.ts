@@ -75,6 +75,7 @@ export function factsRequest(
     interpreter: prepare.python.interpreter,
     imports: [...Object.keys(prepare.python.required), ...Object.keys(prepare.python.wanted)],
     python: prepare.python,
+    ...(prepare.addressTokens && { addressTokens: prepare.addressTokens }),
     daemonVariables: Object.fromEntries(
       Object.entries(activate.release.launch.environment).filter(
         ([name, value]) => name === "PATH" || value === "",

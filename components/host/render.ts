@@ -37,6 +37,8 @@ import { renderVoterFile, voterFilePath } from "./voterFile";
 export interface RenderOptions {
   /** Text of the daemon's copy of the inventory; null: no copy. It has to be staged: see `stageScript`. */
   readonly inventory: string | null;
+  /** That copy has secrets, so other users must not read it. @default false */
+  readonly isInventoryPrivate?: boolean;
   readonly readAtStart?: ManagedFile["readAtStart"];
   /** The host's supervisor, if a probe has found it. @default null: the plan's guess */
   readonly init?: Facts["init"] | null;
@@ -129,11 +131,12 @@ function withPorts(firewall: FirewallSpec, { ports = [], reserved = [] }: HostPa
 
 function inventoryFiles(
   plan: DeployHostPlan,
-  { inventory: text, readAtStart }: RenderOptions,
+  { inventory: text, isInventoryPrivate, readAtStart }: RenderOptions,
 ): ManagedFile[] {
   if (text === null) return [];
   const path = `${plan.aiServicePath}/config/distributed_hosts.yaml`;
-  return [{ ...managedFile(path, { staged: true }, plan.connection.user, text), readAtStart }];
+  const file = managedFile(path, { staged: true }, plan.connection.user, text);
+  return [{ ...file, ...(isInventoryPrivate && { mode: "0600" }), readAtStart }];
 }
 
 function voterFiles(plan: DeployHostPlan): ManagedFile[] {

@@ -255,6 +255,8 @@ export interface PreparePresent {
   readonly node: string;
   readonly aiServicePath: string;
   readonly python: PythonSpec;
+  /** These parts of encrypted addresses stay out of the state, and the agent masks them in its messages. @default none */
+  readonly addressTokens?: readonly string[];
   /**
    * Where apt looks instead of the host's own sources: a mirror's address (`https://…/debian`), or a whole
    * line (`deb [signed-by=…] https://… ./`); null keeps the host's own.
@@ -402,6 +404,7 @@ export interface SecretsSpec {
 /** Says which facts a probe asks for. `factsRequest` makes it from the specs. */
 export interface FactsRequest {
   readonly node: string;
+  readonly addressTokens?: PreparePresent["addressTokens"];
   /** Digest of the controller's agent. */
   readonly agent: string;
   readonly aiServicePath: string | null;

@@ -54,6 +54,48 @@ export function separateLogins(
   return logins.length === 0 ? addresses : { ...addresses, logins };
 }
 
+const ADDRESS = /\b[a-z][a-z\d+.-]*:\/\/[^\s/?"]*([^\s"]*)/gi;
+/** A shorter part of an address would match ordinary words, and so would a word in lower case. */
+const MAY_BE_TOKEN = /^(?![a-z]{1,15}$).{6,}$/;
+const IS_LIKE_TOKEN = /^(?!.*\.(git|whl|gz|zip)$).{16,}$/;
+
+/**
+ * Returns the parts of the paths and queries of encrypted addresses that may be tokens, the longest first. If a login
+ * explains why a setting is encrypted, only long parts count.
+ */
+export function addressTokens(
+  given: Addresses & { readonly logins?: readonly SettingLogin[] },
+  isEncrypted: (name: string) => boolean,
+): string[] {
+  const { source, packageIndex: index, aptMirror, mirror, requirements, logins = [] } = given;
+  const texts = {
+    source: source?.repository,
+    packageIndex: index.kind === "index" ? index.url : null,
+    aptMirror,
+    mirror,
+    requirements: requirements && "list" in requirements ? requirements.list.join(" ") : null,
+  };
+  const tokens = Object.entries(texts).flatMap(([name, text]) => {
+    if (!text || !isEncrypted(name)) return [];
+    const hasLogin = logins.some(({ setting }) => setting.startsWith(name));
+    return [...text.matchAll(ADDRESS)].flatMap(([, target = ""]) => {
+      // In a requirement, a revision or a hash may follow.
+      const path = target.replace(/\/*([@#].*)?$/, "");
+      const parts = path.split(/\/|[?&][^=&]*=|[?&]/);
+      if (hasLogin) return parts.filter((part) => IS_LIKE_TOKEN.test(part));
+      const whole = parts.length > 2 ? [path.slice(1)] : [];
+      return [...whole, ...parts].filter((part) => MAY_BE_TOKEN.test(part));
+    });
+  });
+  return [...new Set(tokens)].sort((a, b) => b.length - a.length);
+}
+
+/** Replaces the tokens with `****` in the addresses of a text. Elsewhere the same letters may be a name or a path. */
+export const withoutTokens = (text: string, tokens: readonly string[] = []): string =>
+  text.replace(ADDRESS, (address) =>
+    tokens.reduce((rest, token) => rest.replaceAll(token, "****"), address),
+  );
+
 /** Returns a warning for each setting that has a login and is readable in the repository. */
 export function loginsInClear(
   logins: readonly SettingLogin[] | undefined,

@@ -49,6 +49,10 @@ def with_redacted_records(found: dict) -> dict:
         if one.get("error"):
             from agent.logs import redaction
             one["error"] = redaction.redact(one["error"])
+    if journal.secrets:
+        # A changed requirement is named with its address.
+        for one in (found.get("jobs") or {}).get("changes", []):
+            one.update({key: journal.masked(text) for key, text in one.items() if isinstance(text, str)})
     return found
 
 

@@ -4,10 +4,10 @@ import { createHash } from "node:crypto";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { renderPreview } from "../../cli/ci/markdown";
 import { sinceReview } from "../../cli/ci/review";
-import { shownLine } from "../../components/fleet/plan/hideSecrets";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { recapOf } from "../components/fleet/plan/screens";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../simulation/stack";
+import { shownLine } from "../../hosts/secrets";
 
 const stack = new SimulatedStack(["h1", "w1", "w2"], ["h1"]);
 const ENTRIES = stack.entries;

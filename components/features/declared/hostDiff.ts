@@ -110,13 +110,17 @@ const namesOf = (services: readonly RenderedService[]): string[] =>
 const lacking = (items: readonly string[], others: readonly string[]): string[] =>
   items.filter((item) => !others.includes(item));
 
+/** Matches a range of addresses, which is none of the fleet's own. */
+const NETWORK = /\/(?!32\b|128\b)\d/;
+
 /** Puts a change of `propertiesOf` below its heading. */
 function markProperty(change: Change, explains: Explains): Change {
   const { name = "" } = change;
   if (name === "commit" || name === "repository") return { ...change, shownIn: "code" };
   if (name === "tags") return { ...change, shownIn: "outside" };
   if (!name.startsWith("firewall ")) return change;
-  return detailIf(explains("firewall"), { ...change, shownIn: "outside" });
+  const isOfAddresses = name.startsWith("firewall admits") && !NETWORK.test(change.text);
+  return detailIf(isOfAddresses && explains("firewall"), { ...change, shownIn: "outside" });
 }
 
 function restartsOf(

@@ -9,6 +9,7 @@ import { readFileSync, statSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { parse } from "yaml";
 import { sha256, shortDigest } from "../../host/digest";
+import { withoutSecrets } from "../../../hosts/removeSecrets";
 
 /** The names of three of the inputs. */
 export const PROGRAM = "the program";
@@ -26,6 +27,9 @@ export function textIfReadable(file: string): string | undefined {
 
 /** Returns the digest of a stack file or an inventory, whatever its line ends. */
 export const fileDigest = (text: string): string => shortDigest(text.replaceAll("\r\n", "\n"));
+
+/** Leaves the inventory's secrets out, because the state has this digest. They count among `SECRET_SETTINGS`. */
+export const inventoryDigest = (text: string): string => fileDigest(withoutSecrets(text));
 
 const PROJECT_FILES = ["Pulumi.yaml", "Pulumi.yml"];
 const MANIFESTS = [

@@ -2,7 +2,6 @@
 
 import { isMapping } from "../../../hosts/mapping";
 import { type Change } from "../../fleet/common/planTypes";
-import { shownLine } from "../../fleet/plan/hideSecrets";
 import { textOf } from "../../fleet/plan/keyChanges";
 import { TAILNET_POLICY } from "../../fleet/plan/networkSteps";
 import { hostList } from "../../shared/hostList";
@@ -10,6 +9,7 @@ import { fieldsOf, readRules, type Rule } from "./access/rules";
 import { portsText } from "./access/text";
 import { LIVE } from "./decidePolicy";
 import { canonical, jsonValueOf, readPolicy } from "./hujson";
+import { shownLine } from "../../../hosts/secrets";
 
 const SHOWN_ADDRESSES = 4;
 /** These sections have lines of their own, or allow nothing. */

@@ -21,6 +21,8 @@ import { resultsWithoutProbe } from "../run/withoutProbe";
 import { carriesTransfers } from "../settings/transfersMode";
 import { settleToken, tokenOf } from "./fleetToken";
 import { probeAndCorrectGoals } from "./probe";
+import { addressTokens } from "../../host/urlCredentials";
+import { isEncryptedIn } from "../plan/edits";
 
 /** Holds every host's goal (its desired state), and what the probe found there. */
 export interface ProbedFleet {
@@ -43,14 +45,19 @@ export async function goalOptions(start: RunStart, features: Features): Promise<
   const { config, plan, text, previous } = start;
   const token = await tokenOf(config);
   const copy = withRelayModes(text, plan);
+  const copyOptions = {
+    copy: config.inventoryCopy,
+    isForwarded: config.paths !== null,
+    hasTransfers: carriesTransfers(config),
+  };
   return {
     ...features.forHosts(),
     config,
-    inventory: inventoryCopy(copy, plan, {
-      copy: config.inventoryCopy,
-      isForwarded: config.paths !== null,
-      hasTransfers: carriesTransfers(config),
+    inventory: inventoryCopy(copy, plan, copyOptions),
+    ...(config.inventoryCopy === "whole" && {
+      leaderInventory: inventoryCopy(copy, plan, { ...copyOptions, keepsServiceTokens: true }),
     }),
+    addressTokens: addressTokens(config, (name) => isEncryptedIn(config, name)),
     token,
     machines: previous.machines,
     requiredToken: () => (config.requireAuth ? (token?.digest ?? null) : null),

@@ -13,6 +13,7 @@ import { factsOf } from "../conditions/commandDecision";
 import { STAGE_DEADLINE_WITHOUT_PYTHON } from "../resources/stage";
 import { type HostGoal } from "../run/goals";
 import { type RunStart } from "../run/hooks";
+import { withoutTokens } from "../../host/urlCredentials";
 
 type Probes = ReadonlyMap<string, ProbeResult>;
 
@@ -42,7 +43,8 @@ export async function withPython(
   await Promise.all(
     goalsWithoutPython.map(async ({ name, target }) => {
       const proxied = withProxy(script, target.request.proxy, fleet);
-      const reason = await connector.stage(target.connection, { ...proxied, deadline });
+      const said = await connector.stage(target.connection, { ...proxied, deadline });
+      const reason = said && withoutTokens(said, target.request.addressTokens);
       const milliseconds = Date.now() - began;
       if (reason !== undefined)
         failed.set(name, { class: "degraded", facts: null, reason, milliseconds });

@@ -13,8 +13,12 @@ import { settingValue } from "../settings/fleetSettings";
 import { SECRETS } from "../settings/secrets";
 import { type LastInputs } from "../state/inputs";
 import { readState } from "../state/read";
-import { HIDDEN, shownValue, withoutDigests } from "./hideSecrets";
+import { withoutDigests } from "./hideSecrets";
 import { keyChanges } from "./keyChanges";
+import { HIDDEN, replaceSecrets } from "../../../hosts/secrets";
+import { sourcesIn } from "../../../hosts/plan/firewall";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { type FirewallSpec } from "../../host/spec";
 
 export interface InputEdit extends PlanEntry {
   /** The edited key of the inventory or of a host's entry, or the setting, such as `p2p:paths`. A whole entry has none. */
@@ -32,14 +36,22 @@ export const encryptedSettings = (...inputs: readonly LastInputs[]): string[] =>
     Object.keys(settings).flatMap((name) => (settings[name] === ENCRYPTED ? `p2p:${name}` : [])),
   );
 
+/** Returns whether a setting is encrypted, in this stack or in the one with the voters. */
+export function isEncryptedIn(
+  { origin, fromVoters }: Pick<FleetConfig, "origin" | "fromVoters">,
+  name: string,
+): boolean {
+  // A voters' stack of 0.12.0 does not say which of its settings are encrypted, so any of them may be.
+  const ofVoters = fromVoters?.encrypted ?? fromVoters?.settings.names ?? [];
+  return origin.isEncrypted(name) || ofVoters.includes(name);
+}
+
 /** Returns a run's inputs in the form in which the stack stores them. */
 export function inputsOf(
   { root, findings }: Inventory,
   { origin, fromVoters }: Pick<FleetConfig, "origin" | "fromVoters">,
 ): LastInputs {
-  // A voters' stack of 0.12.0 does not say which of its settings are encrypted, so any of them may be.
-  const ofVoters = fromVoters?.encrypted ?? fromVoters?.settings.names ?? [];
-  const isEncrypted = (name: string) => origin.isEncrypted(name) || ofVoters.includes(name);
+  const isEncrypted = (name: string) => isEncryptedIn({ origin, fromVoters }, name);
   const settings = [fromVoters?.settings, origin].flatMap((source) =>
     (source?.names ?? [])
       .filter((name) => !(SECRETS as readonly string[]).includes(name))
@@ -51,16 +63,15 @@ export function inputsOf(
     ? { ...given["source"], commit: undefined }
     : given["source"];
   return {
-    inventory: masked(root, "", shortDigest) as PlainMapping,
-    // A setting's password is nowhere else in the state, and its digest would let a reader test guesses.
-    settings: masked({ ...given, source, inventory: undefined }, "", () => HIDDEN) as PlainMapping,
+    inventory: masked(root),
+    settings: masked({ ...given, source, inventory: undefined }),
     warnings: warningKeys(findings),
   };
 }
 
 /** Returns the inputs that a run leaves for the next. Edits that no host has got stay edits. */
 export function inputsAfter(
-  { inventory, config }: RunStart,
+  { inventory, config, plan }: RunStart,
   outcomes: readonly Pick<Outcome, "kind">[],
   tasks: ReadonlyMap<string, Task>,
 ): LastInputs {
@@ -68,10 +79,10 @@ export function inputsAfter(
   const { inputs: last } = readState(config.scope.lastOutputs, "inputs");
   const hasArrived = outcomes.some(({ kind }) => ["healthy", "changed", "deferred"].includes(kind));
   const files = [...tasks].map(
-    ([name, task]) => [name, renderedOn(task, last?.files?.[name] ?? [])] as const,
+    ([name, task]) => [name, renderedOn(task, last?.files?.[name] ?? [], plan)] as const,
   );
   return {
-    ...(last && !hasArrived && tasks.size > 0 ? last : now),
+    ...(last && !hasArrived && tasks.size > 0 ? restated(last, now) : now),
     warnings: now.warnings,
     files: Object.fromEntries(files),
   };
@@ -86,6 +97,7 @@ export const fileMark = (digest: string): string => digest.slice(0, 8);
 function renderedOn(
   { prepare, activate, facts }: Task,
   last: readonly string[],
+  plan: FleetPlan,
 ): readonly string[] {
   if (!facts) return last;
   if (prepare.spec.state === "absent" || activate.spec.state === "absent") return [];
@@ -94,31 +106,58 @@ function renderedOn(
   );
   const found = files.map(({ path }) => fileMark(facts.files[path]?.digest ?? ""));
   const wanted = files.map(({ digest }) => fileMark(digest));
-  return [...new Set([...wanted, ...last.filter((mark) => found.includes(mark))])];
+  const { firewall } = prepare.spec;
+  if (firewall) wanted.push(firewallMark(shortDigest(firewall), firewall, plan));
+  found.push(fileMark(facts.firewall?.digest ?? ""));
+  return [...new Set([...wanted, ...last.filter((mark) => found.includes(fileMark(mark)))])];
 }
 
-/** Matches the login in an address, also a token without a user, and a password with a space or a slash. */
-const LOGIN = /https?:\/\/[^/]*@|:\/\/[^/]*:(?!\d+\/).*@/is;
-
-/** Returns a copy that survives JSON, with a mask in place of each value that may be a secret. */
-function masked(value: unknown, key: string, mask: (secret: string) => string): unknown {
-  if (Array.isArray(value)) return value.map((item) => masked(item, key, mask));
-  if (isMapping(value)) {
-    // All values below a key such as `credentials` are secrets. The name of a host or a service says nothing.
-    const keyOf = (name: string): string =>
-      shownValue(key, "text") === HIDDEN ? key : ["hosts", "services"].includes(key) ? "" : name;
-    return Object.fromEntries(
-      Object.entries(value).flatMap(([name, item]) =>
-        item === undefined ? [] : [[name, masked(item, keyOf(name), mask)]],
-      ),
-    );
-  }
-  if (value === null) return null;
-  const text = typeof value === "string" ? value : JSON.stringify(value);
-  return shownValue(key, text) === HIDDEN || LOGIN.test(text) ? mask(text) : text;
+/**
+ * Returns the mark of the rules with this digest, followed by that of all that `rules` say besides the fleet's own
+ * addresses. If a host's present rules and the wanted ones give a stored mark, only those addresses differ.
+ */
+export function firewallMark(digest: string, rules: FirewallSpec, plan: FleetPlan): string {
+  const ofFleet = new Set([...sourcesIn(plan).values()].flat());
+  const others = <T extends Pick<FirewallSpec, "ipv4" | "ipv6">>(one: T): T => ({
+    ...one,
+    ipv4: one.ipv4.filter((address) => !ofFleet.has(address)),
+    ipv6: one.ipv6.filter((address) => !ofFleet.has(address)),
+  });
+  const rest = { ...others(rules), reserved: rules.reserved?.map(others) };
+  return fileMark(digest) + fileMark(shortDigest(rest));
 }
 
-export function editsBetween(before: LastInputs, after: LastInputs): InputEdit[] {
+/** Returns a copy that survives JSON, with the placeholder for each secret. */
+const masked = (value: unknown): PlainMapping => asTexts(replaceSecrets(value)) as PlainMapping;
+
+function asTexts(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(asTexts);
+  if (!isMapping(value))
+    return value === null || typeof value === "string" ? value : JSON.stringify(value);
+  const entries = Object.entries(value).filter(([, item]) => item !== undefined);
+  return Object.fromEntries(entries.map(([name, item]) => [name, asTexts(item)]));
+}
+
+/**
+ * Returns stored inputs as this version would have stored them. Versions before 0.14.0 have kept some secrets in clear,
+ * and a digest in place of the others and of public keys.
+ */
+function restated(last: LastInputs, now: LastInputs): LastInputs {
+  const restate = (old: unknown, current: unknown): unknown => {
+    const below = (item: unknown, key: string | number) =>
+      restate(item, (Object(current) as PlainMapping)[key]);
+    if (Array.isArray(old)) return old.map(below);
+    if (isMapping(old))
+      return Object.fromEntries(Object.entries(old).map(([key, item]) => [key, below(item, key)]));
+    if (typeof old !== "string" || old === current || !/^[0-9a-f]{16}$/.test(old)) return old;
+    return typeof current === "string" && old === shortDigest(current) ? current : HIDDEN;
+  };
+  const inventory = masked(restate(last.inventory, now.inventory));
+  return { ...last, inventory, settings: masked(last.settings) };
+}
+
+export function editsBetween(stored: LastInputs, after: LastInputs): InputEdit[] {
+  const before = restated(stored, after);
   const { hosts: oldHosts, ...oldRest } = before.inventory;
   const { hosts: newHosts, ...newRest } = after.inventory;
   const [old, now] = [Object(oldHosts) as PlainMapping, Object(newHosts) as PlainMapping];

@@ -8,8 +8,9 @@ import { type Change } from "../common/planTypes";
 import { withoutPaths } from "../run/outcomes";
 import { type PlannedCommand, type Task } from "../run/task";
 import { detailIf, type Explains, markVariables } from "./detail";
-import { fileMark } from "./edits";
+import { fileMark, firewallMark } from "./edits";
 import { daemonChanges, driftChange, serviceChanges } from "./values";
+import { type FleetPlan } from "../../../hosts/plan/types";
 
 /** Says how a host's changes are read beside what the plan has named. */
 export interface HostReading {
@@ -18,6 +19,22 @@ export interface HostReading {
   readonly rendered: readonly string[];
   /** True if a change of the members is the reason for the restarts, so that their parts need not be listed. */
   readonly isOfMembers: boolean;
+}
+
+/** Returns a reading in which a firewall's change is only detail if nothing but the fleet's own addresses changes. */
+export function withPortsShown(reading: HostReading, task: Task, plan: FleetPlan): HostReading {
+  const { spec } = task.prepare;
+  const [rules, applied] = [
+    spec.state === "present" && spec.firewall,
+    task.facts?.firewall?.digest,
+  ];
+  const keepsPorts = (): boolean =>
+    !!rules && !!applied && reading.rendered.includes(firewallMark(applied, rules, plan));
+  return {
+    ...reading,
+    explains: (subject, name) =>
+      reading.explains(subject, name) && (subject !== "firewall" || keepsPorts()),
+  };
 }
 
 const ABOUT_ACCESS: readonly DriftKind[] = ["firewall", "tailnet", "transfers"];

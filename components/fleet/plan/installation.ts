@@ -7,7 +7,7 @@ import { shownName } from "../../host/serviceNames";
 import { type PreparePresent, type Release } from "../../host/spec";
 import { type Change } from "../common/planTypes";
 import { runsOn, type Services } from "../settings/features/services";
-import { shownLine } from "./hideSecrets";
+import { shownLine } from "../../../hosts/secrets";
 
 /** Explains the services whose names say nothing to a newcomer. */
 const EXPLAINED: Readonly<Record<string, string>> = {

@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { type PlainMapping } from "../../../hosts/mapping";
 import { type Change } from "../common/planTypes";
-import { shownValue } from "./hideSecrets";
 import { differences } from "./values";
+import { shownValue } from "../../../hosts/secrets";
 
 export const textOf = (value: unknown): string =>
   typeof value === "string" ? value : JSON.stringify(value);

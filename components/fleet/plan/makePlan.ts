@@ -18,7 +18,7 @@ import {
   afterTraining,
   sectionOf,
 } from "./hostChanges";
-import { type HostReading } from "./hostValues";
+import { type HostReading, withPortsShown } from "./hostValues";
 import { folderChanges } from "./installation";
 import { loopbacksOf } from "./loopbacks";
 import { editEntries, nameChanges } from "./named";
@@ -50,7 +50,7 @@ export function makePlan(
   const leaving = [...dropped, ...namesOf([...tasks, ...draining].filter(isRemoved))];
   const { named, members, readingOf } = nameChanges(start, tasks, leaving, outputs);
   const ofHosts = tasks
-    .flatMap((task) => taskEntries(task, start, end, readingOf(task)))
+    .flatMap((task) => taskEntries(task, start, end, withPortsShown(readingOf(task), task, plan)))
     .map((one) => markEdit(one, named));
   const entries = [
     ...members,

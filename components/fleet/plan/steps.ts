@@ -4,8 +4,8 @@ import { lineDiff } from "../../shared/diff";
 import { type PlannedStep } from "../common/planTypes";
 import { type ChangePlan, type PlanEntry } from "../common/planTypes";
 import { nameInUrn } from "../common/record";
-import { shownLine } from "./hideSecrets";
 import { differences } from "./values";
+import { shownLine } from "../../../hosts/secrets";
 
 export type { PlannedStep };
 

@@ -8,8 +8,8 @@ import { type ChangePlan, type PlanEntry } from "../common/planTypes";
 import { type RunStart } from "../run/hooks";
 import { type FleetOutputs } from "../run/outputs";
 import { type Task } from "../run/task";
-import { HIDDEN } from "./hideSecrets";
 import { driftOf } from "./hostValues";
+import { HIDDEN, replaceSecrets, secretsIn } from "../../../hosts/secrets";
 
 /** Returns the inputs' digests, or undefined if the entries show every value that changes. */
 export function unshownInputs(
@@ -29,8 +29,9 @@ export function unshownInputs(
     source?.names.map((name) => [name, source.get(name)]).sort(),
   );
   return {
-    "the inventory": shortDigest(inventory.root),
-    "the settings": shortDigest(settings),
+    "the inventory": shortDigest(replaceSecrets(inventory.root)),
+    // The stack's own secrets are among the settings, so nobody can test a guess of the inventory's.
+    "the settings": shortDigest([...settings, ...secretsIn(inventory.root)]),
     ...(tailnet?.policy && { "your part of the tailnet's policy": tailnet.policy.foreign }),
   };
 }

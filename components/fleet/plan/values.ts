@@ -4,7 +4,7 @@ import { type DriftText } from "../../host/drift";
 import { type Installed } from "../../host/facts/installed";
 import { shownName } from "../../host/serviceNames";
 import { type Change } from "../common/planTypes";
-import { shownLine, shownValue } from "./hideSecrets";
+import { shownLine, shownValue } from "../../../hosts/secrets";
 
 /** We join these values with commas, so they are compared item by item. All others are plain text. */
 const LISTS = ["--peers", "--relay-peers", "RINGRIFT_P2P_VOTERS", "RINGRIFT_P2P_BOOTSTRAP_SEEDS"];

@@ -7,6 +7,7 @@ import { type Runner, type ActivateOptions } from "../run/task";
 import { type Call } from "./hostCommands";
 import { hasStoredInputs } from "./operations";
 import { engineCommand } from "./stackRun";
+import { shownLine } from "../../../hosts/secrets";
 
 /** Returns a command's input as JSON: the desired state first, then why the command runs or waits. */
 export function stdinOf(spec: object, decision: CommandDecision): string {
@@ -14,7 +15,11 @@ export function stdinOf(spec: object, decision: CommandDecision): string {
     case "in-order":
       return JSON.stringify(spec);
     case "needed": {
-      const drift = describeDrift(decision.drift, hasStoredInputs());
+      const shown = decision.drift.map((one) => ({
+        ...one,
+        detail: one.detail?.split("\n").map(shownLine).join("\n"),
+      }));
+      const drift = describeDrift(shown, hasStoredInputs());
       // The nonce is the key, so that the same drift in a later run is a difference again.
       return JSON.stringify({ ...spec, drift: { [decision.nonce]: drift } });
     }
@@ -39,7 +44,7 @@ interface DiffSettings {
 
 /**
  * Returns the inputs and options that make Pulumi update a command only if it has work, and that hide its long `stdin`.
- * @param replacesInputs is true if an older release may have stored passwords in the inputs. They are then overwritten,
+ * @param replacesInputs is true if an older release may have stored secrets in the inputs. They are then overwritten,
  * and no diff shows them.
  */
 export function diffSettings(

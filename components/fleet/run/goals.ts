@@ -43,6 +43,10 @@ export interface GoalOptions {
   readonly config: FleetConfig;
   /** The text of the daemon's copy of the inventory, or null if it gets no copy. */
   readonly inventory: string | null;
+  /** The leader's copy, which may have service tokens. @default the same as the others' */
+  readonly leaderInventory?: string | null;
+  /** The tokens in the addresses of encrypted settings. @default none */
+  readonly addressTokens?: readonly string[];
   /** Returns the values of that copy which a node's daemon reads only once. @default they are not tracked */
   readonly readAtStart?: (node: string) => ManagedFile["readAtStart"];
   readonly token: { readonly text: string; readonly digest: string } | null;
@@ -119,6 +123,7 @@ export function presentGoal(
     ...renderPrepare(host, render),
     ...(config.fleetId !== undefined && { fleetId: config.fleetId }),
     ...(dropsSecrets ? { dropsSecrets: true } : {}),
+    ...(options.addressTokens?.length ? { addressTokens: options.addressTokens } : {}),
   };
   const activate = renderActivate(host, render);
   const request = {
@@ -139,13 +144,17 @@ export function presentGoal(
   };
 }
 
+const inventoryOf = (host: DeployHostPlan, options: GoalOptions): string | null =>
+  (host.coordinator ? options.leaderInventory : undefined) ?? options.inventory;
+
 function renderOptionsOf(host: DeployHostPlan, machine: Machine | undefined, options: GoalOptions) {
   const { config } = options;
   const parts = options.parts?.(host, machine) ?? [];
   const token = options.requiredToken?.(host.name) ?? null;
   return {
     init: machine?.init ?? null,
-    inventory: options.inventory,
+    inventory: inventoryOf(host, options),
+    isInventoryPrivate: inventoryOf(host, options) !== options.inventory,
     readAtStart: options.readAtStart?.(host.name),
     parts,
     firewall: options.firewall?.(host) ?? null,
@@ -176,10 +185,10 @@ function hostQuestions(host: DeployHostPlan, planned: DeployHostPlan, options: G
 function contentsOf(
   host: DeployHostPlan,
   files: readonly ManagedFile[],
-  { staged, inventory }: GoalOptions,
+  options: GoalOptions,
 ): Map<string, string> {
-  const texts = new Map(staged ?? []);
-  for (const text of [inventory, renderVoterFile(host)])
+  const texts = new Map(options.staged ?? []);
+  for (const text of [inventoryOf(host, options), renderVoterFile(host)])
     if (text !== null) texts.set(sha256(text), text);
   return new Map(files.flatMap((file) => stagedContent(file, texts)));
 }

@@ -16,6 +16,7 @@ import { type TunnelState } from "../state/tunnels";
 import { type VerdictsState } from "../state/verdicts";
 import { wasDeployed } from "./dropped";
 import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs";
+import { isOlder } from "../../shared/version";
 
 /**
  * In format 1 the state has a component for each host. In format 2 it has one for all of them, which makes runs faster.
@@ -56,8 +57,8 @@ export interface PreviousRun extends FleetState {
   readonly guests?: GuestsOutput;
   /** `ssh_host` by host; undefined in the outputs of an older version. */
   readonly sshHosts?: Readonly<Record<string, string>>;
-  /** This is true if no URL in the state contains a login, because a run has removed them or there are no hosts yet. */
-  readonly hidesLogins?: boolean;
+  /** This is true if the commands' stored inputs may have secrets, because a version before 0.14.0 has written them. */
+  readonly mayHoldSecrets?: boolean;
   /** This is true if the one-time note about missing `p2p:copies` rules was shown already, or is not needed. */
   readonly knowsCopies?: boolean;
   /** Hosts whose daemons had no access to providers; undefined if the run withheld nothing. */
@@ -72,12 +73,13 @@ export function previousRun(outputs: Outputs): PreviousRun {
   const stored = readState(outputs);
   const { hosts = {}, debt = {}, tunnels = null } = stored;
   const states = Object.entries(hosts);
+  const mayHoldSecrets = states.length > 0 && isOlder(stored.writtenBy?.version ?? "0", "0.14.0");
   return {
     ...fleetState(stored),
     ...lastDevices(stored),
     voterOutputs: lastVoterOutputs(stored),
     guests: stored.guests,
-    debt,
+    debt: mayHoldSecrets ? withoutQuotes(debt) : debt,
     releases: Object.fromEntries(
       states.flatMap(([host, { release }]) => (release ? [[host, release]] : [])),
     ),
@@ -85,7 +87,7 @@ export function previousRun(outputs: Outputs): PreviousRun {
     network: stored.network,
     verdicts: stored.verdicts,
     sshHosts: stored.sshHosts,
-    hidesLogins: stored.privateAddresses !== undefined || states.length === 0,
+    mayHoldSecrets,
     knowsCopies: stored.copies !== undefined,
     withoutProviders: stored.withoutProviders,
     // Format 1 has no such output.
@@ -96,6 +98,14 @@ export function previousRun(outputs: Outputs): PreviousRun {
 /** Returns whether the last run has left hosts with certificates. */
 export function hasCertificates({ identity, hosts }: PreviousRun): boolean {
   return identity !== undefined && Object.values(hosts).some(wasDeployed);
+}
+
+/** Keeps the first clause of each reason, because the rest may quote a program's output. */
+function withoutQuotes(debts: PreviousRun["debt"]): PreviousRun["debt"] {
+  const clause = (why: string): string => /^(deferred: )?[^:;]*/.exec(why)?.[0] ?? "";
+  return Object.fromEntries(
+    Object.entries(debts).map(([host, debt]) => [host, { ...debt, why: clause(debt.why) }]),
+  );
 }
 
 function lastVoterOutputs(stored: Partial<PlainOutputs>): VoterOutputs | undefined {

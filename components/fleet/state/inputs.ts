@@ -4,13 +4,13 @@ import * as z from "zod";
 import { byName, type Stored, texts } from "./fields";
 
 export const lastInputs = z.object({
-  /** A value that may be a secret is replaced by its digest. */
+  /** Each secret is replaced by a placeholder. */
   inventory: byName(z.unknown()),
   /** Secrets, the values of encrypted settings and the commit are left out. */
   settings: byName(z.unknown()),
   /** Has the code and the key of each warning about the inventory. */
   warnings: texts,
-  /** Has the first digits of the digests of each host's rendered files, by which a later edit there is recognized. */
+  /** Has the first digits of the digests of each host's rendered files and firewall rules, by which a plan recognizes them there. */
   files: byName(texts).optional(),
 });
 export type LastInputs = Stored<typeof lastInputs>;

@@ -1,17 +1,17 @@
-# Secrets in the file: every host gets a copy of it.
+# Secrets in the file, which is in a repository.
 #
 # findings:
 #   warning secret-in-file sync_routing.s3.session_token 27:20
-#     looks like a secret, and this file is in a repository and on every host
+#     looks like a secret, and this file is in a repository
 #     hint: remove it, replace the secret with a new one, and set that with pulumi config set --secret
 #   warning secret-in-file sync_routing.notes[0] 28:11
-#     looks like a secret, and this file is in a repository and on every host
+#     looks like a secret, and this file is in a repository
 #     hint: remove it, replace the secret with a new one, and set that with pulumi config set --secret
 #   warning secret-in-file hosts.gpu-1.cloudflare_service_token_secret 63:38
-#     looks like a secret, and this file is in a repository and on every host
+#     looks like a secret, and this file is in a repository
 #     hint: remove it, replace the secret with a new one, and set that with pulumi config set --secret
 #   warning secret-in-file hosts.gpu-1.note 64:11
-#     looks like a secret, and this file is in a repository and on every host
+#     looks like a secret, and this file is in a repository
 #     hint: remove it, replace the secret with a new one, and set that with pulumi config set --secret
 # plan:
 #   gpu-1: deploy, status: ready

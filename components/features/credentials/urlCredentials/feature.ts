@@ -6,6 +6,7 @@ import { textOf } from "../../../fleet/resources/secretText";
 import { type Feature } from "../../../fleet/run/hooks";
 import { joinParts } from "../../../host/hostPart";
 import { guestPart, recordPart } from "./part";
+import { type Task } from "../../../fleet/run/task";
 
 export const urlCredentialsFeature: Feature = async ({ config, plan, previous }) => {
   const { selfProvisioning } = config;
@@ -16,20 +17,20 @@ export const urlCredentialsFeature: Feature = async ({ config, plan, previous })
     ...new Set(logins.map(({ setting }) => setting)),
     ...(hasLoginInEnvironment(plan) ? ["env"] : []),
   ];
-  if (settings.length === 0) return {};
+  const replacesInputs = previous.mayHoldSecrets === true;
+  const register = (tasks: readonly Task[]) =>
+    Promise.resolve(tasks.map((task) => ({ ...task, logins, replacesInputs })));
+  if (settings.length === 0) return replacesInputs ? { register } : {};
   const key = selfProvisioning && secret && logins.length > 0 && (await textOf(secret));
   // Guests need the logins too: the entry's voters pass them on. A host outside the plan is the guests' placeholder host.
   const isForGuests = (name: string) => plan.entry.includes(name) || !plan.hosts.has(name);
-  // If the last run did not hide logins, the commands' stored inputs may contain passwords, and have to be overwritten.
-  const replacesInputs = previous.hidesLogins !== true;
   return {
     part: ({ name, connection }) =>
       joinParts([
         recordPart(settings),
         ...(key && isForGuests(name) ? [guestPart(logins, connection.user, key)] : []),
       ]),
-    register: (tasks) =>
-      Promise.resolve(tasks.map((task) => ({ ...task, logins, replacesInputs }))),
+    register,
     outputs: () => Promise.resolve({ privateAddresses: settings }),
   };
 };

@@ -13,14 +13,16 @@ import { SERVICE_RESTART } from "../../../host/restart";
 import { valuesReadAtStart } from "../../../ringrift/startKeys";
 import { hostList } from "../../../shared/hostList";
 import { describeKeys } from "./text";
+import { replaceSecrets } from "../../../../hosts/secrets";
 
 const SHOWN_HOSTS = 6;
 
 export const staleKeysFeature: Feature = ({ inventory, plan }) => {
   let notices: Notice[] = [];
+  const root = replaceSecrets(inventory.root);
   const readAtStart = (node: string) =>
     Object.fromEntries(
-      Object.entries(valuesReadAtStart(inventory.root, plan, node)).map(([key, value]) => [
+      Object.entries(valuesReadAtStart(root, plan, node)).map(([key, value]) => [
         key,
         value && typeof value === "object" ? shortDigest(value) : canonicalJson(value),
       ]),

@@ -21,19 +21,21 @@ import { VERSION } from "../../../shared/version";
 import {
   fileDigest,
   INVENTORY,
+  inventoryDigest,
   PROGRAM,
   programDigest,
   SECRET_SETTINGS,
   textIfReadable,
 } from "../programDigest";
 import { type Inputs } from "../state";
+import { secretsIn } from "../../../../hosts/secrets";
 
 /**
  * @param withOtherSecrets includes the secrets of the project that are not settings of the fleet
  * @param withProgram reads the program's files, of which a checkout has hundreds
  */
 export async function inputsOf(
-  { config, text }: RunStart,
+  { config, text, inventory }: RunStart,
   { withOtherSecrets = true, withProgram = true } = {},
 ): Promise<Inputs> {
   const { origin, fromVoters, tailnet } = config;
@@ -45,15 +47,16 @@ export async function inputsOf(
     })),
     ...otherSettings().filter(({ isSecret }) => withOtherSecrets || !isSecret),
   ];
-  const secrets = Object.fromEntries(
-    settings.flatMap(({ key, value, isSecret }) => (isSecret ? [[key, value]] : [])),
-  );
+  const secrets = Object.fromEntries([
+    ...settings.flatMap(({ key, value, isSecret }) => (isSecret ? [[key, value] as const] : [])),
+    ...secretsIn(inventory.root).map(({ path, secret }) => [path.join("."), secret] as const),
+  ]);
   const policy =
     tailnet?.policy.base && textIfReadable(resolve(origin.directory, tailnet.policy.base));
   return {
     [PROGRAM]: withProgram ? programDigest(stackSource().directory) : "",
     "the version of p2p-fleet": shortDigest([VERSION, packAgent().digest]),
-    [INVENTORY]: fileDigest(text),
+    [INVENTORY]: inventoryDigest(text),
     ...Object.fromEntries(
       settings.flatMap(({ key, value, isSecret }) => (isSecret ? [] : [[key, shortDigest(value)]])),
     ),

@@ -1,7 +1,7 @@
 /** Warns of entries of `p2p:services` that are valid, but probably not what was meant. Pure. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/types";
-import { isSecret } from "../../../../hosts/rules/secrets";
+import { isSecret } from "../../../../hosts/secrets";
 import { suggestFrom } from "../../../../hosts/suggestions";
 import { isLoop, loopDanger } from "../../../host/notes/loop";
 import { uselessPatterns } from "../../common/limit";
@@ -38,7 +38,7 @@ function aboutHosts({ hosts }: ServiceSettings, plan: FleetPlan): string[] {
 
 function aboutSecrets({ command, env }: ServiceSettings): string[] {
   const places = [
-    ...(command.some((word) => isSecret(undefined, word)) ? ["command"] : []),
+    ...(command.some((word) => isSecret("", word)) ? ["command"] : []),
     ...Object.entries(env).flatMap(([key, value]) => (isSecret(key, value) ? [`env.${key}`] : [])),
   ];
   return places.map(

@@ -1,0 +1,143 @@
+/** Secrets of the inventory and of encrypted addresses reach neither other hosts, nor plans, nor the state. */
+
+import { createHash } from "node:crypto";
+import { type RegisterResourceRequest } from "@pulumi/pulumi/proto/resource_pb";
+import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
+import { recapOf, screensOf } from "../components/fleet/plan/screens";
+import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
+
+withoutWaiting();
+
+const HOSTS = ["h1", "h2", "h3", "w1", "w2"];
+const TOKEN = { cloudflare_service_token_secret: "planted-service-token" };
+
+function newStack(settings: Record<string, unknown> = {}): SimulatedStack {
+  const stack = new SimulatedStack(HOSTS);
+  stack.settings = { source: sourceAt(1), ...settings };
+  return stack;
+}
+
+const stateOf = ({ outputs, registered }: SimulatedStack): string =>
+  JSON.stringify([outputs, registered.map(({ inputs }) => inputs)]);
+const planOf = async (stack: SimulatedStack) => screensOf(await recapOf(stack, "preview")).comment;
+const digestOf = (value: string): string =>
+  createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
+
+/** Returns the host and the mode of each file with a planted secret. */
+const filesWithSecret = ({ hosts }: SimulatedStack): string[] =>
+  hosts
+    .all()
+    .flatMap((host) =>
+      (host.prepared?.files ?? []).flatMap(({ path, mode }) =>
+        host.text(path)?.includes("planted") ? `${host.name} ${mode}` : [],
+      ),
+    );
+
+it("keeps the inventory's secrets on the controller", async () => {
+  const stack = newStack();
+  await stack.up();
+  stack.edit("w1", { ssh_password: "planted-1", ssh_pass: "planted-2", ...TOKEN });
+  stack.edit("w2", { p2p_env: { WANDB_API_KEY: "planted-3" } });
+  expect(JSON.stringify(await recapOf(stack, "preview"))).not.toContain("planted");
+  await stack.up();
+  expect(filesWithSecret(stack)).toEqual([]);
+  expect(stateOf(stack)).not.toMatch(new RegExp(`planted|${digestOf("planted-1")}`));
+  // The one host that the variable is meant for still gets it.
+  const variables = stack.hosts.all().map(({ active }) => active?.release.launch.environment);
+  expect(variables.flatMap((one) => one?.["WANDB_API_KEY"] ?? [])).toEqual(["planted-3"]);
+});
+
+it("gives the service tokens of a whole copy to the leader alone, in a private file", async () => {
+  const stack = newStack({ inventoryCopy: "whole" });
+  stack.edit("w1", TOKEN);
+  await stack.up();
+  expect(filesWithSecret(stack)).toEqual(["h1 0600"]);
+  expect(await stack.pending()).toEqual([]);
+});
+
+it("hides the tokens of encrypted addresses, and still gives them to the hosts", async () => {
+  const packageIndex = "https://pypi.example.com/planted-1/simple";
+  const stack = newStack({
+    packageIndex,
+    aptMirror: "https://apt.example.com/planted/debian",
+    requirements: ["tool @ https://files.example.com/tool.whl?signature=planted-2"],
+    source: { ...sourceAt(1), repository: "https://git.example.com/planted-3/code.git" },
+  });
+  stack.encrypted = ["packageIndex", "aptMirror", "requirements", "source"];
+  expect(JSON.stringify(await recapOf(stack, "preview"))).not.toContain("planted");
+  await stack.up();
+  expect(stateOf(stack)).not.toContain("planted");
+  expect(stateOf(stack)).toContain("https://pypi.example.com/****");
+  expect(stack.hosts.all()[0]?.prepared?.python.index).toMatchObject({ url: packageIndex });
+});
+
+describe("a state that 0.13.0 has written", () => {
+  async function olderStack(): Promise<SimulatedStack> {
+    const stack = newStack();
+    stack.edit("w1", { ssh_password: "planted-1", ssh_pass: "planted-2" });
+    await stack.up();
+    const inputs = stack.outputs["inputs"] as { inventory: { hosts: Record<string, object> } };
+    Object.assign(inputs.inventory.hosts["w1"] ?? {}, {
+      ssh_password: digestOf("planted-1"),
+      ssh_pass: "planted-2",
+      ssh_host_key: digestOf(String(stack.entries["w1"]?.["ssh_host_key"])),
+    });
+    const debt = { w2: { since: "2026-01-01T00:00:00Z", why: "health: last error: planted-3" } };
+    Object.assign(stack.outputs, { writtenBy: { version: "0.13.0", format: 7 }, debt });
+    return stack;
+  }
+
+  it("shows no edits for what it stores otherwise", async () => {
+    expect(await planOf(await olderStack())).not.toMatch(/ssh_|planted/);
+  });
+
+  it("loses its secrets with the next up, also if that reaches no host", async () => {
+    const stack = await olderStack();
+    stack.settings["probe"] = false;
+    await stack.up();
+    expect(stateOf(stack)).not.toMatch(new RegExp(`planted|${digestOf("planted-1")}`));
+  });
+
+  it("gets new inputs for its commands once, without any work on a host", async () => {
+    const stack = await olderStack();
+    const register = jest.spyOn(MockMonitor.prototype, "registerResource");
+    const overwritten = async (): Promise<string[]> => {
+      register.mockClear();
+      await stack.up();
+      const requests = register.mock.calls.map(([request]) => request as RegisterResourceRequest);
+      return requests
+        .filter((one) => one.getName().startsWith("w1-") && !one.getIgnorechangesList().length)
+        .map((one) => one.getName());
+    };
+    expect(await stack.pending()).toEqual([]);
+    expect(await overwritten()).toEqual(["w1-prepare", "w1-activate"]);
+    expect(await overwritten()).toEqual([]);
+  });
+});
+
+it("shows a changed host key", async () => {
+  const stack = newStack();
+  await stack.up();
+  const key = String(stack.entries["w2"]?.["ssh_host_key"]).replace(/.{4}$/, "QUJD");
+  stack.edit("w2", { ssh_host_key: key });
+  expect(await planOf(stack)).toMatch(/ssh_host_key: ssh-\S+ AAAA\S+\s+→\s+ssh-\S+\s+AAAA\S+QUJD/);
+});
+
+describe("with p2p:relay: open, a plan", () => {
+  it.each<[string, (stack: SimulatedStack) => unknown]>([
+    ["a new relay", (stack) => stack.edit("w2", { relay_capable: true })],
+    ["a replaced voter", (stack) => (stack.voters = ["h1", "w2", "h3"])],
+  ])("shows the port that %s opens, and counts it in its headline", async (_, edit) => {
+    const stack = newStack({ relay: "open" });
+    await stack.up();
+    edit(stack);
+    expect(await planOf(stack)).toMatch(/^### .*network access[^]*open\s+to\s+any\s+address/);
+  });
+
+  it("folds the address of a new host", async () => {
+    const stack = newStack({ relay: "open" });
+    await stack.up();
+    stack.edit("w3", {});
+    expect(await planOf(stack)).not.toMatch(/outdated rules|network access/);
+  });
+});
