@@ -260,7 +260,7 @@ journalctl --sync`,
     expect(await fleet.command("logs", ...file, "h4")).toMatchObject({ code: 0 });
   });
 
-  it("removes everything from hosts of each kind, and destroys the stack with a dead host in it", async () => {
+  it("removes everything from hosts of each kind, and destroys the stack once its dead host is given up", async () => {
     for (const host of LEAVING) fleet.edit(["hosts", host, "status"], "retired");
     await fleet.mustUp();
     // Made by these tests.
@@ -287,6 +287,14 @@ journalctl --sync`,
     await fleet.mustUp();
     const gone = new RegExp(`::(${LEAVING.join("|")})(-|$)`);
     expect((await fleet.resources()).some(({ urn }) => gone.test(urn))).toBe(false);
+    const refused = await fleet.onEmbedded(() => fleet.pulumi("destroy", "--yes"));
+    expect([refused.code === 0, refused.stdout + refused.stderr]).toEqual([
+      false,
+      expect.stringContaining("npx fleet destroy"),
+    ]);
+    fleet.edit(["hosts", "d1", "status"], "terminated");
+    fleet.configure("p2p:state", "absent");
+    await fleet.mustUp();
     const destroyed = await fleet.pulumi("destroy", "--yes");
     expect(destroyed.code).toBe(0);
     expect(await fleet.resources()).toEqual([]);

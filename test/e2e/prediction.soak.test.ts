@@ -92,7 +92,8 @@ async function compareStep(fleet: LabFleet, step: number): Promise<void> {
     ...courseOf(up.recap),
     starts,
   });
-  expect([preview.code, up.code]).toEqual([0, up.recap.light === "red" ? 1 : 0]);
+  const code = up.recap.light === "red" ? 1 : 0;
+  expect([preview.code, up.code]).toEqual([code, code]);
 }
 
 describe("on a lab", () => {

@@ -88,11 +88,12 @@ onLab("Pulumi's options", () => {
     expect(await look()).toEqual(before);
   });
 
-  it("changes no host in a destroy", async () => {
-    // Cloudflare refuses to delete a tunnel that is connected.
-    await fleet.on("h1", "systemctl stop 'ringrift-p2p-*'");
+  it("destroys the stack only after the uninstall", async () => {
+    expect((await fleet.pulumi("destroy", "--yes", "--run-program")).code).not.toBe(0);
+    expect(await service()).toBe("active");
+    fleet.configure("p2p:state", "absent");
+    await fleet.mustUp();
     await must("destroy", "--yes", "--run-program");
-    expect(await service()).not.toBe("active");
     expect(await fleet.resources()).toEqual([]);
   });
 });

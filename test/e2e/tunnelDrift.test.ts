@@ -68,6 +68,13 @@ const read = async (): Promise<string> =>
 const said = (printed: string): string[] =>
   [...new Set(printed.match(/(?<=p2p:cloudflare: )(the |open ).*/g) ?? [])].sort();
 
+/** A name that is open to everybody makes a preview red, and so fails it. */
+async function redPreview(): Promise<string> {
+  const { code, stdout, stderr } = await stack.pulumi("preview");
+  expect(code).not.toBe(0);
+  return stdout + stderr;
+}
+
 it("is detected on every object and repaired, and foreign objects are not changed", async () => {
   objects.theirs = await makeTheirs();
   const before = await read();
@@ -104,7 +111,7 @@ it("is detected on every object and repaired, and foreign objects are not change
     `the rules of the tunnel ${name("h2")} were changed`,
     `the tunnel ${name("g1")} was deleted`,
   ].sort();
-  const seen = await must(stack, "preview");
+  const seen = await redPreview();
   expect(said(seen)).toEqual(deleted);
   expect(seen).toMatch(/Fleet: red \(open to everybody/);
   expect(said(await stack.mustUp())).toEqual(deleted);
@@ -137,7 +144,7 @@ it("is detected on every object and repaired, and foreign objects are not change
     destinations: less,
     policies,
   });
-  expect(said(await must(stack, "preview"))).toEqual(
+  expect(said(await redPreview())).toEqual(
     [
       open(NAMES),
       "the Access policy was changed: it lets in more than the fleet's service token",

@@ -147,23 +147,15 @@ onLab("tunnels on a lab", () => {
     expect(await isSettled(lab)).toBe(true);
   });
 
-  const plainDestroy = async (): Promise<void> => {
+  it("keep their names and Access in a plain pulumi destroy", async () => {
+    const before = await lab.names();
     const { code } = await fleet().pulumi("destroy", "--yes", "--skip-preview");
-    const { tunnels, records } = await lab.names();
-    expect([code === 0, tunnels.length > 0, records]).toEqual([false, true, []]);
-  };
-
-  it("lose their names in a plain pulumi destroy, and get them back from up", async () => {
-    const started = await fleet().startTimes(VOTERS);
-    await plainDestroy();
-    expect(await fleet().mustUp()).toContain("Fleet: green");
+    expect([code === 0, await lab.names()]).toEqual([false, before]);
     await answering({ h1: UP, h2: UP });
     expect(await lab.answers("h1", url("h2"), 3, "none")).toEqual({ "403": 3 });
-    expect(await fleet().startTimes(VOTERS)).toEqual(started);
   });
 
-  it("are all deleted by fleet destroy, also after a plain one", async () => {
-    await plainDestroy();
+  it("are all deleted by fleet destroy", async () => {
     expect(await fleet().command("destroy", "--yes", "--stack", "lab")).toMatchObject({ code: 0 });
     expect(await lab.names()).toEqual({ tunnels: [], records: [] });
     const { applications, policies, serviceTokens } = await lab.state();

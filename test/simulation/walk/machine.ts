@@ -24,7 +24,7 @@ export class Machine {
   hasOwnTailscaled = false;
   /** What the agent remembers of its last `join`. */
   private joined: { readonly nodeId: string; readonly login: boolean } | undefined;
-  private readonly faults = new Map<string, Fault>();
+  readonly faults = new Map<string, Fault>();
 
   constructor(
     readonly name: string,
