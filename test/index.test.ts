@@ -26,12 +26,12 @@ describe("in a process that Pulumi has started below the project's folder", () =
   beforeAll(() => mkdirSync(source));
   afterAll(() => rmSync(project, { recursive: true }));
 
-  /** Loads the sources as the Pulumi.yaml of 0.1.0 and 0.2.0 does. */
+  /** Loads the sources without the bundle. */
   function folderAfter(call: string): string {
     const root = join(__dirname, "..");
     const program = `const fleet = require(${JSON.stringify(join(root, "index.ts"))});
       ${call}; require("node:fs").writeSync(1, process.cwd()); process.reallyExit(0);`;
-    const args = ["--require", join(root, "scripts", "transpile.js"), "-e", program];
+    const args = ["--require", join(root, "bin", "runtime", "transpile.js"), "-e", program];
     const env = { ...process.env, PULUMI_NODEJS_ROOT_DIRECTORY: project };
     return execFileSync(process.execPath, args, { cwd: source, env, encoding: "utf8" });
   }

@@ -53,9 +53,6 @@ export interface PreviewOptions extends CiOptions {
 /** This many characters of the output are kept, which is more than a comment holds. */
 const KEPT = 200_000;
 
-const OLD_WORKFLOW =
-  'warning: this workflow may deploy an unconfirmed or outdated commit; see "Upgrading a workflow" in docs/operate/pull-requests.md';
-
 /** Runs `fleet ci check`, and returns the exit code. A base that cannot be compared does not fail it. */
 export async function checkInCi(options: CheckOptions): Promise<number> {
   const fleet = join(projectRoot(), "bin", "fleet.js");
@@ -113,12 +110,9 @@ async function announceNextStep(
   { deployment }: Forge,
   code: number,
   state: string,
-  { environment, allowRed }: PreviewOptions,
+  { environment }: PreviewOptions,
 ): Promise<void> {
-  if (environment === undefined) {
-    if (!allowRed) process.stderr.write(`fleet: ${OLD_WORKFLOW}\n`);
-    return;
-  }
+  if (environment === undefined) return;
   const { hasReviewers, text } =
     code === 0
       ? await nextStep(deployment, environment)

@@ -102,9 +102,7 @@ async function install(folder: string, wanted: string): Promise<number> {
   const oldest = sdk.replace("^", "");
   const sdkFolder = join(folder, "node_modules", SDK);
   const own = (existsSync(sdkFolder) ? readManifest(sdkFolder).version : undefined) ?? pinned;
-  // Versions before 0.6.0 ask for exactly one SDK.
-  const fits = sdk === oldest ? pinned === sdk : !isOlder(own, oldest);
-  return fits ? 0 : add("--save-exact", `${SDK}@${oldest}`);
+  return isOlder(own, oldest) ? add("--save-exact", `${SDK}@${oldest}`) : 0;
 }
 
 function readManifest(folder: string): Manifest {
