@@ -109,9 +109,9 @@ describe("without that setting", () => {
       Promise.resolve({ ok: true, milliseconds: 1, stdout: "", stderr: "", code: SUDO_REFUSED });
     await withSharedSecret(stack);
     stack.hosts.faults.set("h5", "no SSH");
-    const { recap, said } = await stack.up();
+    const { said } = await stack.up();
     expect(certified(stack)).toEqual(["h2", "h3", "h4"]);
-    expect(recap.light).toBe("yellow");
+    expect(said).toContain("Fleet: yellow");
     expect(said).toContain("not known to have a certificate that works: h1, h5");
     expect(said).toContain("npx fleet install");
     stack.hosts.faults.clear();

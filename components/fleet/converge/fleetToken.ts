@@ -98,10 +98,7 @@ export function tokenNotes(
   if (change !== "at once") return waits;
   const [why, instead] =
     paths === null
-      ? [
-          "p2p:paths is off",
-          ": to avoid it, set p2p:fleetSecret and p2p:paths.enabled and run up first",
-        ]
+      ? ["p2p:paths is off", ": to avoid it, turn the forwarders on and run up first"]
       : [`there is no path forwarder on ${withoutForwarder.join(", ")}`, ""];
   return [
     ...waits,

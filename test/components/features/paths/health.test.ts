@@ -167,7 +167,7 @@ describe("the summary of a host's paths", () => {
     expect(says({ mistake: "the settings: no JSON" })).toBe(
       "new settings rejected: the settings: no JSON; 2 peers directly",
     );
-    expect(says({ waiting: ["no fleet secret"] })).toBe("no fleet secret; 2 peers directly");
+    expect(says({ waiting: ["no settings"] })).toBe("no settings; 2 peers directly");
     const troubles = ["tailscaled does not say where nodes are: it is stopped"];
     expect(says({ troubles })).toBe(`${troubles[0]}; 2 peers directly`);
     expect(says({ error: "ConnectionRefusedError: [Errno 111]" }, {})).toBe(

@@ -168,6 +168,7 @@ describe("an entry whose edge always takes the same voter", () => {
             ...(name === "v" ? nodes : { [name]: nodes[name] as (typeof nodes)[string] }),
             new: { ...own.new, port: await freePort() },
           },
+          head: { serial: name === "v" ? 1 : 0 },
           own: { servesEntry: name !== "worker" },
         }),
       ),

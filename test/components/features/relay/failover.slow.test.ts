@@ -26,7 +26,7 @@ it("loses no repeatable request when one of two relays dies", async () => {
   expect((await ask()).status).toBe(200);
   await member("r1").forwarder.kill("SIGKILL");
   const told = await Promise.all([...Array(20)].map(() => ask("/heartbeat")));
-  expect(told.map(({ status }) => status)).toEqual(told.map(() => 200));
+  expect(told.filter(({ status }) => status !== 200).map(({ body }) => body)).toEqual([]);
   await isOver("r2");
   await isAt(member("b"), "r1", false);
   await isAt(member("b"), "r2");

@@ -49,7 +49,6 @@ const PYTHON = execFileSync("python3", ["-Ic", "import sys; print(sys.executable
 });
 const ACCESS = JSON.stringify({ client_id: "planted.access", client_secret: "planted-secret" });
 const DAY = 86_400_000;
-const REQUIRED = { secretFile: undefined };
 jest.setTimeout(120_000);
 
 let fleet: CertifiedFleet<"voter" | "worker">;
@@ -85,7 +84,7 @@ async function admit(changes: object = {}, more: object = {}): Promise<void> {
 }
 
 beforeAll(async () => {
-  fleet = await certified({ voter: { role: "voter" }, worker: {} }, { own: () => REQUIRED });
+  fleet = await certified({ voter: { role: "voter" }, worker: {} });
   const { authority } = fleet;
   const server = await joinCertificate(authority);
   issuer = await guestIssuer(authority, fleet.entries["voter"]?.fingerprint ?? "");
@@ -278,7 +277,7 @@ it("admits a guest as a guest, until it is retired, adopted, or its issuer or ge
     // Above the voter's, whose list has the voter's own ports.
     head: { serial: 1000 },
     nodes: { voter: listed, [name]: { number, port, role: "guest" } },
-    own: { ...REQUIRED, identity: { mode: "required", file, roots: voter.files.roots } },
+    own: { identity: { mode: "required", file, roots: voter.files.roots } },
   });
   const request = (path: string, method = "GET") => ask(voter.address, port, { path, method });
   const isServed = (wanted: boolean) =>

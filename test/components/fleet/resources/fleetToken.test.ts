@@ -124,7 +124,7 @@ describe("the warning about a switch of the token", () => {
     ]);
     expect(tokenNotes(decision, { paths: null })).toEqual([
       expect.stringMatching(
-        /at once, since p2p:paths is off: .* without an interruption: to avoid it, set p2p:fleetSecret and p2p:paths.enabled and run up first$/,
+        /at once, since p2p:paths is off: .* without an interruption: to avoid it, turn the forwarders on and run up first$/,
       ),
     ]);
   });
