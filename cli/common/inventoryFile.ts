@@ -1,6 +1,7 @@
 /** Reads a command's inventory; `-` is standard input. */
 
 import { closeSync, openSync, readSync } from "node:fs";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { decodeInventory, decodeText } from "../../hosts/encoding";
 import { type Finding, formatFinding } from "../../hosts/finding";
@@ -63,7 +64,8 @@ function readBounded(descriptor: number, limit: number): Buffer {
 export function printErrors(findings: readonly Finding[], file: string): void {
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const many = errors === 1 ? "1 error" : `${errors} errors`;
-  if (errors > 0) process.stderr.write(`${many} in ${file}: npx fleet check ${file} lists them\n`);
+  if (errors > 0)
+    process.stderr.write(`${many} in ${file}: ${commandLine({ file }, "check")} lists them\n`);
 }
 
 /** Checks and plans an inventory. If it is unusable, prints its errors, sets exit code 1, and returns undefined. */

@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { fileMistakesOf } from "../../components/fleet/settings/fileMistakes";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
@@ -94,7 +95,7 @@ export function checkSettings(stack: string): SettingsChecks {
                 failed(
                   "secrets",
                   NO_IDENTITY_SECRET,
-                  `npx fleet secrets --stack ${settings.shard?.voters ?? stack}`,
+                  commandLine({ stack: settings.shard?.voters ?? stack }, "secrets"),
                 ),
               ]
             : []),
@@ -132,7 +133,11 @@ function missingSecret(text: string, values: SettingTexts, stack: string): Check
   const { create } = needsOf(values);
   const isRandom = named.some((name) => create.includes(name));
   const set = `pulumi config set --secret p2p:${named[0] ?? "identitySecret"}`;
-  return failed("secrets", text, `${isRandom ? "npx fleet secrets" : set} --stack ${stack}`);
+  return failed(
+    "secrets",
+    text,
+    isRandom ? commandLine({ stack }, "secrets") : `${set} --stack ${stack}`,
+  );
 }
 
 function secretInClear(text: string): Check {
@@ -143,7 +148,7 @@ function secretInClear(text: string): Check {
 function checkPins(values: SettingTexts, mistakes: readonly string[], stack: string): Check[] {
   const checks = programsInUse(values).map((name) => {
     const pin = currentPin(values, name);
-    const fix = `npx fleet pin ${name} --stack ${stack}`;
+    const fix = commandLine({ stack }, "pin", name);
     if (pin === null || !isComplete(pin)) return failed("pins", `${name} is not pinned`, fix);
     const mistake = mistakes.find((text) => programPinnedBy(text.split(": ")[0] ?? "") === name);
     if (mistake !== undefined) return failed("pins", mistake.replace(/; to set it.*/, ""), fix);

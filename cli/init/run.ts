@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { shellWord } from "../../hosts/shellWord";
@@ -272,7 +273,7 @@ async function firstHosts(
     if (options.from === undefined) return [];
     throw new UsageError(
       `${inventoryFile} exists, and is not changed`,
-      `npx fleet import ${options.from} prints the hosts for you to add`,
+      `${commandLine({}, "import", options.from)} prints the hosts for you to add`,
     );
   }
   const from = options.from ?? (await askForHosts(options));

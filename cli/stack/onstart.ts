@@ -12,6 +12,7 @@ import {
   START_PROVIDERS,
   type StartProvider,
 } from "../../components/features/rentals/startScript";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { plainOutputs, SECRET_OUTPUTS } from "../../components/fleet/state/outputs";
 import { type FleetId } from "../../hosts/plan/fleetId";
@@ -74,7 +75,7 @@ export function startVariables(options: OnstartOptions): string {
   if (hasKeysInside(provider))
     throw new UsageError(
       `machines of ${PROVIDERS[provider].title} get no variables: their keys are in the user data`,
-      `npx fleet outputs --format onstart --provider ${provider}`,
+      commandLine({}, "outputs", "--format", "onstart", "--provider", provider),
     );
   const own = variables(provider, options.stack);
   const login = mirrorVariable(settingsIn(configOf(options.stack, false), ["mirror"]));

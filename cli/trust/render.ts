@@ -1,5 +1,6 @@
 /** Renders the output of `fleet trust`. */
 
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { quote } from "../../hosts/finding";
 import { colour } from "../common/terminal";
 import { type KeyJudgement, type ShownKey } from "./judge";
@@ -39,7 +40,7 @@ function linesOf(name: string, judgement: KeyJudgement): string[] {
     case "changed":
       return [
         ...twoKeys(judgement),
-        `if the host was rebuilt: npx fleet trust --replace ${printable(name)}`,
+        `if the host was rebuilt: ${commandLine({}, "trust", "--replace", name)}`,
       ];
     case "not-reached":
       return [judgement.reason, ...(judgement.address ? [`at ${judgement.address}`] : [])];

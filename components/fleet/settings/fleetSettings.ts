@@ -7,6 +7,7 @@ import { maskProxyLogin } from "../../../hosts/proxy";
 import { programPinnedBy } from "../../host/pinnedPrograms";
 import { ADDRESS_SETTINGS, separateLogins, type SettingLogin } from "../../host/urlCredentials";
 import { parseJson } from "../../shared/json";
+import { commandLine } from "../next/commandLine";
 import { activePaths, type PathsSettings } from "./features/paths";
 import { brokerOf } from "./features/relay";
 import { generationWhileOff } from "./features/rentals";
@@ -75,7 +76,7 @@ export function readSettings(source: SettingsSource): ReadSettings {
     const shown = key === "proxy" ? maskProxyLogin(got) : got;
     const mistake = `p2p:${key}: expected ${expected}, got ${JSON.stringify(shown, masked)}`;
     const program = programPinnedBy(`p2p:${key}`);
-    mistakes.push(program ? `${mistake}; to set it: npx fleet pin ${program}` : mistake);
+    mistakes.push(program ? `${mistake}; to set it: ${commandLine({}, "pin", program)}` : mistake);
   };
   const has = (secret: SecretName): boolean => source.names.includes(secret);
   const written = (key: string): unknown => {

@@ -1,5 +1,6 @@
 /** Says what a stack has to do that needs `p2p:identitySecret` and lacks it. Pure. */
 
+import { commandLine } from "../next/commandLine";
 import { type FleetSettings } from "./fleetSettings";
 
 export const NO_IDENTITY_SECRET =
@@ -18,7 +19,7 @@ export function missingIdentitySecret(stack: string, hadCertificates: boolean): 
       "Nodes lose contact during that run. Start scripts have to be printed again, and self-managed nodes installed again.",
     ].join("\n");
   return [
-    `${NO_IDENTITY_SECRET}. Make it with: npx fleet secrets --stack ${stack}`,
+    `${NO_IDENTITY_SECRET}. Make it with: ${commandLine({ stack }, "secrets")}`,
     "Daemons that run without a forwarder then restart once. To do without forwarders, as during a takeover, set p2p:paths.enabled to false.",
   ].join("\n");
 }
