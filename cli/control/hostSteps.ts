@@ -120,7 +120,7 @@ function stepsFor(
       };
       // No other screen knows that the command is unfinished there.
       const later: NextStep = {
-        ...byHand(`Afterwards, ${verb} ${hosts}`, again, "absent"),
+        ...byHand(`To ${verb} ${hosts}, once the login works again`, again, "absent"),
         isAlwaysShown: true,
       };
       return [{ ...hostStep(cause, subject), urgency }, ...(cause === "crashed" ? [] : [later])];

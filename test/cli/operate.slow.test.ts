@@ -198,7 +198,7 @@ w1, w2  deferred  running jobs
 
 Next:
   1. To restart w1, w2 once the running jobs have ended:
-       npx fleet drain w1 w2 && npx fleet restart w1 w2 && npx fleet drain w1 w2 --end
+       npx fleet restart w1 w2 --wait-for-jobs
      Or to end those jobs, which are then lost:
        npx fleet restart w1 w2 --end-jobs
 `,
@@ -210,7 +210,7 @@ Next:
     hosts.broken.add("v3");
     const { stdout } = await fleet("restart", "*", "--yes", "--stack", "prod");
     expect(flat(stdout)).toMatch(
-      /Next: 1\. [^:]*: npx fleet why --stack prod w1 2\. [^:]*: npx fleet restart --stack prod v1 v2 w2 3\. No answer comes from v3\./,
+      /Next: 1\. [^:]*: npx fleet why --stack prod w1 2\. [^:]*: npx fleet restart --stack prod v1 v2 w2 3\. Check whether v3 has stopped.* 4\. [^:]*: npx fleet restart --stack prod v3/,
     );
   });
 

@@ -101,7 +101,7 @@ Pulumi.bad.yaml: p2p:maxParalel: there is no such setting (did you mean "maxPara
 
   it("suggests commands for the file that was checked", async () => {
     expect((await here("check", "-s", "prod")).stdout).toContain(
-      "fleet trust --file prod.yaml prod-hub\n",
+      "fleet trust prod-hub --file prod.yaml\n",
     );
     expect((await here("check")).stdout).toContain("fleet trust hub\n");
   });

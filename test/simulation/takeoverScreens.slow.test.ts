@@ -176,9 +176,7 @@ describe("printed commands", () => {
     await stack.up();
     stack.settings = { ...NO_FORWARDERS, takeover: true, limit: "w1" };
     stack.hosts.faults.set("h2", "off");
-    expect((await stack.up({ P2P_END_JOBS: "true" })).said).toContain(
-      "Then run: P2P_LIMIT=h2 pulumi",
-    );
+    expect((await stack.up({ P2P_END_JOBS: "true" })).said).toContain("on h2: P2P_LIMIT=h2 pulumi");
   });
 
   it("keep them after Ctrl-C only with the same targets", () => {

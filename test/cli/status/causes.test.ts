@@ -91,7 +91,7 @@ describe("a host that is down", () => {
 
   it("comes after the leader's step, if it is a dead rental", () => {
     const changes = { "vast-2": OFF, "hetzner-1": crashingService("KeyError") };
-    expect(look({ names, changes }).next).toMatch(/^1\. .* logs hetzner-1 .* 2\. .* sync vast$/);
+    expect(look({ names, changes }).next).toMatch(/^1\. .* logs hetzner-1 .* 2\. .* sync vast Or /);
   });
 
   it("that was never installed is installed, and not restored", () => {
@@ -161,10 +161,10 @@ describe("a worker that trains on the old commit", () => {
     expect(nextFor({ gpuPercent: 0, candidateAgeSeconds: 120 })).toBe("");
   });
 
-  it("is drained before the restart that applies an edit", () => {
+  it("finishes its job before the restart that applies an edit", () => {
     const staleKeys = { now: ["hosts.vast-1.gpu"], afterPrepare: [] };
     expect(withWorker({ runningJobs: [TRAINING], staleKeys }).next).toMatch(
-      /: npx fleet drain vast-1 && npx fleet restart vast-1 && npx fleet drain vast-1 --end$/,
+      /: npx fleet restart vast-1 --wait-for-jobs$/,
     );
   });
 });

@@ -65,7 +65,10 @@ describe("the recap", () => {
       conditions: [
         { code: "unreachable", remedy: expect.stringContaining("when the host is back") as string },
       ],
-      steps: [expect.objectContaining({ topic: "unreachable", up: { limit: ["c"] } })],
+      steps: [
+        expect.objectContaining({ topic: "unreachable", command: "npx fleet sync hetzner" }),
+        expect.objectContaining({ topic: "unreachable", up: { limit: ["c"] } }),
+      ],
       retry: "c",
     });
   });
@@ -122,19 +125,19 @@ Voters: 1 of 2 can vote, but the quorum needs 2.
 
 **Next:**
 
-1. Check the power and the network of c, and reboot if need be. Then run:
+1. Ask the provider whether c has stopped or moved:
+
+   \`\`\`bash
+   npx fleet sync hetzner
+   \`\`\`
+
+   Or if a machine is gone for good, delete its entry from the inventory.
+
+2. Afterwards, finish this run on c:
 
    \`\`\`bash
    P2P_LIMIT=c pulumi up
    \`\`\`
-
-   Or find out why c does not answer:
-
-   \`\`\`bash
-   npx fleet why c
-   \`\`\`
-
-   Or if a machine is gone for good, delete its entry from the inventory.
 `);
   });
 });
@@ -166,11 +169,11 @@ Codes: unreachable (docs/troubleshoot/reasons.md)
 Notes:
   a: slow
 Next:
-  1. Check the power and the network of c, and reboot if need be. Then run:
-       P2P_LIMIT=c pulumi up
-     Or find out why c does not answer:
-       npx fleet why c
+  1. Ask the provider whether c has stopped or moved:
+       npx fleet sync hetzner
      Or if a machine is gone for good, delete its entry from the inventory.
+  2. Afterwards, finish this run on c:
+       P2P_LIMIT=c pulumi up
 `);
   });
 

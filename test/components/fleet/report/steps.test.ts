@@ -61,10 +61,10 @@ it("types a further run as its reader has typed this one", async () => {
   const stack = await running();
   stack.hosts.faults.set("w2", "off");
   const { recap, outputs } = await stack.up();
-  expect(stepsIn(recap)[0]).toContain(": npx fleet up --stack test --limit w2 Or");
-  expect(stepsIn(recap, { by: "pulumi" })[0]).toContain(": P2P_LIMIT=w2 pulumi up --stack test Or");
-  expect(stepsIn(recap, { by: "lab", id: "x" })[0]).toMatch(
-    /: npx fleet lab up --id x --limit w2 Or if/,
+  expect(stepsIn(recap)[1]).toMatch(/: npx fleet up --stack test --limit w2$/);
+  expect(stepsIn(recap, { by: "pulumi" })[1]).toMatch(/: P2P_LIMIT=w2 pulumi up --stack test$/);
+  expect(stepsIn(recap, { by: "lab", id: "x" })[1]).toMatch(
+    /: npx fleet lab up --id x --limit w2$/,
   );
   expect(outputs.report).toMatch(/\*\*Next:\*\*\n\n1\. [^]*P2P_LIMIT=w2 pulumi up --stack test\n/);
 });
@@ -74,8 +74,8 @@ it("repeats an override only for hosts that the run was meant for", async () => 
   stack.hosts.faults.set("w2", "off");
   const said = async (limit: string) =>
     (await stack.up({ P2P_END_JOBS: "true", P2P_LIMIT: limit })).said;
-  expect(await said("w1")).toContain("Then run: P2P_LIMIT=w2 pulumi up");
-  expect(await said("w*")).toContain("Then run: P2P_END_JOBS=true P2P_LIMIT=w2 pulumi up");
+  expect(await said("w1")).toContain("on w2: P2P_LIMIT=w2 pulumi up");
+  expect(await said("w*")).toContain("on w2: P2P_END_JOBS=true P2P_LIMIT=w2 pulumi up");
 });
 
 it("asks only for a fix after a canary has rejected the commit, and for no retry of a dead rental", async () => {
@@ -131,7 +131,7 @@ it("always says that repair is suspended, however many steps are more urgent", a
   const limited = stepsIn((await stack.up({ P2P_LIMIT: "w*" })).recap);
   expect(limited).toHaveLength(4);
   expect(limited[3]).toBe(
-    "Automatic repair and failover are suspended until a run on all hosts: npx fleet up --stack test",
+    "Automatic repair and failover are suspended until a run on all hosts: npx fleet up --stack test 1 less urgent step is not shown.",
   );
   stack.hosts.faults.clear();
   expect(stepsIn((await stack.up()).recap)).toEqual([]);

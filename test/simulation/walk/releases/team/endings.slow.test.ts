@@ -67,7 +67,8 @@ describe("a rollback", () => {
         command: expect.stringMatching(/^npx fleet install h1 --rollback/),
       },
       { advice: expect.stringMatching(/^Commit and push Pulumi.\w+.yaml/) },
-      { advice: expect.stringMatching(/from w3\. Check or reboot/) },
+      { advice: expect.stringMatching(/^Check whether w3 has stopped/) },
+      { command: expect.stringMatching(/^npx fleet rollback --limit w3 --for /) },
     ]);
     expect(JSON.stringify(steps)).not.toMatch(/w1|w2/);
     const back = await run(typed(steps[0]?.command));
