@@ -127,11 +127,8 @@ def score_changes(facts: dict[str, Any]) -> list[dict[str, str]]:
 
 def outdated_starters() -> list[str]:
     """Returns the start scripts (launcher, supervisord) that another agent version wrote."""
-    other_versions = {
-        LAUNCHER: set(launcher.other_versions(LAUNCHER)),
-        service_own.START: set(service_own.EARLIER) - {service_own.starter()},
-    }
-    return [path for path, texts in other_versions.items() if files.text_of(path) in texts]
+    scripts = {LAUNCHER: launcher.other_versions, service_own.START: service_own.other_versions}
+    return [path for path, other_versions in scripts.items() if other_versions(path)]
 
 
 def update_starters() -> tuple[str, str] | None:

@@ -5,7 +5,7 @@ host reachable. Raising a score needs no privilege; lowering one is not always a
 
 from __future__ import annotations
 
-from agent.services.job_score import ALL_USERS, CAP_SYS_RESOURCE, RAISED
+from agent.services.job_score import ALL_USERS, CAP_SYS_RESOURCE
 from agent.system import files, inspection
 
 PROTECTED = -900
@@ -13,11 +13,6 @@ PROTECTED = -900
 SERVICES = ("forwarder", "tailscaled")
 UNIT_LINE = f"OOMScoreAdjust={PROTECTED}\n"
 LOWER = f"{{ echo {PROTECTED} > /proc/self/oom_score_adj; }} 2>/dev/null"
-# Earlier launchers have this line.
-RAISE = (
-    f'{{ read -r score < /proc/self/oom_score_adj && [ "$score" -lt {RAISED} ] &&'
-    f" echo {RAISED} > /proc/self/oom_score_adj; }} 2>/dev/null"
-)
 
 
 def score_of(pid: int | None) -> int | None:

@@ -34,19 +34,7 @@ SETTINGS = "\n".join([
     "files=%s/conf.d/*.conf" % SUPERVISOR,
     "",
 ])
-FORMAT_1 = "\n".join([
-    "#!/bin/sh",
-    "# Managed by p2p-fleet: begins our supervisord, unless it runs.",
-    "%s -m supervisor.supervisorctl -c %s pid >/dev/null 2>&1 && exit 0" % (PYTHON, CONF),
-    "rm -f %s/socket %s/supervisord.pid" % (SUPERVISOR, SUPERVISOR),
-    "mkdir -p %s" % LOG_DIR,
-    "exec env -u SUPERVISOR_ENABLED %s -m supervisor.supervisord -c %s </dev/null" % (PYTHON, CONF),
-    "",
-])
 # -E: ignore PYTHONPATH and PYTHONHOME, which the container's owner may have set.
-FORMAT_2 = FORMAT_1.replace(PYTHON + " -m", PYTHON + " -E -m")
-# supervisord runs on the venv, which an interrupted switch may have left half done.
-FORMAT_3 = FORMAT_2.replace("rm -f ", "[ ! -e %s ] || sh %s/start.sh recover </dev/null\nrm -f " % (SWITCH_JOURNAL, SWITCH))
 STARTER = """\
 #!/bin/sh
 # Managed by p2p-fleet: starts our supervisord, unless it runs. After a failure, it keeps trying in the background.
@@ -71,7 +59,13 @@ logged=$1
 (trap '' HUP; sleep 5; exec %(start)s "$logged") >/dev/null 2>&1 &
 exit 1
 """ % {"python": PYTHON, "conf": CONF, "socket": SOCKET, "folder": SUPERVISOR, "start": START, "logs": LOG_DIR, "journal": SWITCH_JOURNAL, "switch": SWITCH}
-EARLIER = (FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_3.replace(PYTHON + " -E", root_python.OWN + " -I"), STARTER)
+# These are the SHA-256 digests of earlier starters.
+EARLIER = (
+    "2e6e081e508f949b26d757519329cef2c9ddb7fdd80a9bbeb81c2e170eb6cc59",
+    "9169d8d647b521e1ccfd8fa75a3965b7323460af2e69b0553eecc35da276ff98",
+    "061cd3a495a1a2a5ac07c246030a3cd523a129e5b9a41ffc2f4e78e588671639",
+    "835f6039290dc3c413fa586c06019990523797fe7b92f49c2420f8477abcaa8c",
+)
 BLOCK = "\n".join([OPEN, "[ -x %s ] && %s >/dev/null 2>&1 || true" % (START, START), CLOSE, ""])
 
 
@@ -79,6 +73,13 @@ def starter() -> str:
     """-I: a start script may run in a folder of the daemon's user, from which `-m` would import."""
     python = root_python.path()
     return STARTER if python == PYTHON else STARTER.replace(PYTHON + " -E", python + " -I").replace(PYTHON, python)
+
+
+def other_versions(path: str) -> tuple:
+    """Returns the file's text if it is an earlier starter, or the one for the daemon's venv."""
+    text = files.text_of(path)
+    is_unedited = text == STARTER or files.sha(text.encode()) in EARLIER
+    return (text,) if is_unedited and text != starter() else ()
 
 
 # The refusal of each starter that this command has tried, or None.
@@ -148,7 +149,7 @@ class Own(Supervisord):
 
     def alterations(self):
         """Changed files of our supervisord's configuration."""
-        found = [contents.alteration(CONF, SETTINGS), contents.alteration(START, starter(), "0755", earlier=EARLIER)]
+        found = [contents.alteration(CONF, SETTINGS), contents.alteration(START, starter(), "0755", earlier=other_versions(START))]
         return [one for one in found if one]
 
     def enabled(self):
@@ -163,7 +164,7 @@ class Own(Supervisord):
 
     def update_starter(self) -> "tuple | None":
         check_starter()
-        return contents.put_text(START, starter(), "0755", EARLIER)
+        return contents.put_text(START, starter(), "0755", other_versions(START))
 
     def install_boot(self):
         if not self.boot or self.enabled():

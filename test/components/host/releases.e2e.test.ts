@@ -130,12 +130,15 @@ describeUnless(obstacle)("releases on one host", () => {
 
   /** As an earlier agent left a host: its launcher knew no journal, and it kept no refs or IDs. */
   function makeOld(): void {
+    const launcher = readFileSync(
+      join(__dirname, "../../payload/agent/earlier/launcher-2.txt"),
+      "utf8",
+    );
     box.sh(`git -C ${CHECKOUT} for-each-ref --format='delete %(refname)' | git -C ${CHECKOUT} update-ref --stdin
 rm -f ${BASE}/venv/p2p-fleet.id; cd ${agentDir()}; python3 -B - <<'END'
 from agent import state
-from agent.release import launcher
 from agent.system import files
-files.write("${BASE}/current/run", launcher.FORMAT_2.encode(), 0o755)
+files.write("${BASE}/current/run", ${JSON.stringify(launcher)}.encode(), 0o755)
 state.save({key: value for key, value in state.load().items() if key in state.EMPTY or key == "venv"})
 END`);
   }

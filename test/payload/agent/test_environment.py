@@ -10,6 +10,7 @@ import threading
 import unittest
 from unittest import mock
 
+from earlier_scripts import earlier
 from private import ROOT, needs_root
 from agent import paths
 from agent.release import launcher, release
@@ -83,7 +84,7 @@ class EarlierVersion(unittest.TestCase):
 
     def test_scripts(self):
         self.check(ROOT + "/opt/a/run", support.runner(self.SPEC), support.runner(self.SPEC, inherits=True))
-        self.check(ROOT + "/opt/a/start", service_own.STARTER, service_own.FORMAT_1)
+        self.check(ROOT + "/opt/a/start", service_own.STARTER, earlier("starter-1"))
 
     @needs_root
     def test_a_release(self):
@@ -92,7 +93,7 @@ class EarlierVersion(unittest.TestCase):
         with mock.patch.object(files.put, "__defaults__", ("0644", ME)):
             self.assertEqual(release.store(digest, content), ("absent", digest))
             run = "%s/%s/run" % (release.RELEASES, digest)
-            files.write(run, launcher.FORMAT_1.encode(), 0o755, ME)
+            files.write(run, earlier("launcher-1").encode(), 0o755, ME)
             with mock.patch.object(contents.alteration, "__defaults__", ("0644", ME, None)):
                 self.assertTrue(release.intact(digest))
                 self.assertIsNone(release.store(digest, content))

@@ -7,14 +7,15 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+from earlier_scripts import earlier
 from private import ROOT
 
 # isort: split
 from agent.journal import Failed
 from agent.python import distributions, image, requirements, runtime
 from agent.release import launcher
-from agent.services import linger
-from agent.system import contents, files
+from agent.services import linger, service_own
+from agent.system import files
 from agent.system.shell import PATH
 
 ME = pwd.getpwuid(os.geteuid()).pw_name
@@ -133,17 +134,12 @@ class Requirements(unittest.TestCase):
 
 
 class Host(unittest.TestCase):
-    def test_the_second_versions_launcher_is_recognized(self):
-        released = "173db7a4918f506c8fe17fae93cbe205caba5ea249cc67c877cc36d324ba2028"
-        self.assertEqual(files.sha(launcher.FORMAT_2.replace(ROOT, "").encode()), released)
-        path = tree({"run": launcher.FORMAT_2}) + "/run"
-        os.chmod(path, 0o755)
-        self.assertIsNone(contents.alteration(path, launcher.TEXT, "0755", ME, launcher.EARLIER))
-
-    def test_the_third_versions_launcher_is_recognized(self):
-        released = "a35b9a4bd6cbb1ff9195779c4efb2380e108a77c18a71f3edd4746e6b3905a67"
-        self.assertEqual(files.sha(launcher.FORMAT_3.replace(ROOT, "").encode()), released)
-        self.assertIn(launcher.FORMAT_3, launcher.EARLIER)
+    def test_the_scripts_of_earlier_versions_are_no_edits(self):
+        for module, name, count in ((launcher, "launcher", 5), (service_own, "starter", 4)):
+            for number in range(1, count + 1):
+                text = earlier(f"{name}-{number}")
+                self.assertEqual(module.other_versions(tree({"run": text}) + "/run"), (text,))
+                self.assertEqual(module.other_versions(tree({"run": text + "#"}) + "/run"), ())
 
     def test_lingering_that_was_enabled_before_us_stays(self):
         folder = tree({"ubuntu": ""})

@@ -10,6 +10,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+from earlier_scripts import earlier
 from private import ROOT
 
 # isort: split
@@ -150,7 +151,7 @@ class Launchers(InFolder):
         other = launcher.with_checksum("#!/bin/sh\n")
         for text, is_other in (
             (other, True),
-            (launcher.FORMAT_5, True),
+            (earlier("launcher-5"), True),
             (launcher.TEXT, False),
             (other + "\n", False),
             (other.replace("/sh", "/bash"), False),
