@@ -96,11 +96,12 @@ describe("a stack in Pulumi Cloud", () => {
       pulumiConfig: {
         "p2p:cloudflare": { accountId: LAB_ACCOUNT_ID, zone: LAB_ZONE, cloudflared },
         "p2p:cloudflareSecret": "planted",
+        "p2p:identitySecret": "planted",
       },
       environmentVariables: { CLOUDFLARE_API_TOKEN: new Secret(API_TOKEN) },
     };
     const of = await doctor("--stack acme/prod").finally(() => lab.close());
-    expect(of("secrets")).toMatchObject({ status: "ok", message: "1 from ESC" });
+    expect(of("secrets")).toMatchObject({ status: "ok", message: "2 from ESC" });
     expect(of("cloudflare")?.status).toBe("ok");
   });
 

@@ -71,6 +71,7 @@ beforeAll(async () => {
   pulumi("stack", "init", "prod");
   pulumi("config", "set", "--secret", "cloudflare:apiToken", API_TOKEN);
   pulumi("config", "set", "--secret", "p2p:cloudflareSecret", "planted-secret");
+  pulumi("config", "set", "--secret", "p2p:identitySecret", "planted-secret".repeat(3));
   sound = readFileSync(join(folder, "Pulumi.prod.yaml"), "utf8");
 }, 120_000);
 beforeEach(() => write("Pulumi.prod.yaml", sound));
@@ -119,8 +120,9 @@ it("reports several faults at once, each with what to do", async () => {
 });
 
 it("names fleet secrets for a random secret, and skips the API of an unpinned tailnet", async () => {
-  const more = "config:\n  p2p:identity: required\n  p2p:tailnet: {keyMinutes: 5}\n";
-  write("Pulumi.prod.yaml", sound.replace("config:\n", more));
+  const more = "config:\n  p2p:tailnet: {keyMinutes: 5}\n";
+  const lacking = sound.replace(/^ {2}p2p:identitySecret:\n.*\n/m, "");
+  write("Pulumi.prod.yaml", lacking.replace("config:\n", more));
   const { of } = await doctor();
   expect([of("secrets")?.fix, of("pins")?.fix, of("tailscale")?.status]).toEqual([
     "npx fleet secrets --stack prod",

@@ -38,7 +38,7 @@ beforeEach(() => (said = jest.spyOn(process.stderr, "write").mockReturnValue(tru
 afterAll(() => fs.rmSync(folder, { recursive: true }));
 quietly();
 
-async function preview() {
+async function preview(lastOutputs: Record<string, unknown> = {}) {
   const settings = {
     inventory: file,
     probe: "off",
@@ -52,7 +52,9 @@ async function preview() {
     (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, outputs: {} } }),
     true,
   );
-  const { nodeFolders, ...plain } = await convergeFleet(readConfig(), FEATURES);
+  const config = readConfig();
+  const scope = { ...config.scope, lastOutputs };
+  const { nodeFolders, ...plain } = await convergeFleet({ ...config, scope }, FEATURES);
   const secret = nodeFolders as pulumi.Output<Record<string, string>>;
   const folders = JSON.parse(await textOf(secret.apply((all) => JSON.stringify(all)))) as object;
   await pulumi.runtime.disconnect();
@@ -69,7 +71,7 @@ describe("a node's folder", () => {
     expect(isSecret).toBe(true);
     expect(JSON.stringify(plain)).not.toContain(SECRET);
     expect(registered.filter(({ name }) => /^(studio|box)/.test(name))).toEqual([]);
-    expect((await preview()).folders).toEqual(folders);
+    expect((await preview({ identity: plain.identity })).folders).toEqual(folders);
     fs.writeFileSync(from, JSON.stringify({ ...plain, nodeFolders: folders }));
   });
 
