@@ -78,15 +78,11 @@ describe("a replaced voter on four hosts with a tailnet and tunnels", () => {
   });
 });
 
-it("says in its total that the leader changes, and asks first for the games to be taken along", async () => {
+it("says in its total that the leader changes, and asks for nothing before a move that takes the data along", async () => {
   const stack = await installed(4, ({ settings }) => (settings["ringrift"] = true));
   stack.leader = "h2";
   const { comment } = screensOf(await recapOf(stack, "preview"));
   expect(comment).toMatch(/^### .* hosts to change, the leader to change\n/);
-  expect(comment).toMatch(
-    /\n1\. Unless .* set host: h2 and games: true in .*\n\n2\. After the merge/,
-  );
-  stack.settings["standby"] = { host: "h2", games: true };
   expect(await terminal(stack)).toMatch(/\nNext:\n {2}1\. If this plan is what you want/);
 });
 
