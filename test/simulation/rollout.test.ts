@@ -164,7 +164,7 @@ describe("the cluster token", () => {
     );
 
   it("is on every host before it is required, and is turned on and off in waves", async () => {
-    await install({ clusterToken: "first-token" }, VOTERS);
+    await install({ clusterToken: "first-token", requireAuth: false }, VOTERS);
     expect([held(), required()]).toEqual([each("first-token"), each(null)]);
     for (const requireAuth of [true, false]) {
       stack.settings["requireAuth"] = requireAuth;

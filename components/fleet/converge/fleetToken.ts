@@ -1,6 +1,7 @@
 /** Decides which cluster token each daemon has to require in a run, and warns of what a change means. */
 
 import { isLoopback } from "../../../hosts/checkedInventory";
+import { selfManagedHosts } from "../../../hosts/plan/selfManaged";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
 import { clusterTokenPath } from "../../host/names";
@@ -63,20 +64,26 @@ export function settleToken(
   options: GoalOptions,
 ): SettledToken {
   const { token, config } = options;
-  const wanted = config.requireAuth ? (token?.digest ?? null) : null;
+  const configured = config.requireAuth ? (token?.digest ?? null) : null;
   const voters = voterFactsOf(
     plan,
     new Map([...probes].map(([name, one]) => [name, factsOf(one)])),
   );
-  const holders = tokenHolders(goals, probes, token?.digest ?? "", config);
-  const decision = decideToken(
-    wanted,
-    holders.map((holder) => ({ ...holder, isWorker: !voters.has(holder.name) })),
-  );
+  const holders = tokenHolders(goals, probes, token?.digest ?? "", config).map((holder) => ({
+    ...holder,
+    isWorker: !voters.has(holder.name),
+  }));
+  const isDefault = configured !== null && config.isAuthByDefault;
+  const unforwarded = isDefault ? wouldBeCutOff(holders, probes, plan) : [];
+  if (unforwarded.length > 0)
+    warn(
+      `p2p:clusterToken is required only once every node has a forwarder; none is seen yet on ${unforwarded.join(", ")}`,
+    );
+  const decision = decideToken(unforwarded.length > 0 ? null : configured, holders);
   for (const note of tokenNotes(decision, config)) warn(note);
   const atOnce = decision.change === "at once";
   const { required, missing } = decision;
-  if ([...required.values()].every((digest) => digest === wanted))
+  if ([...required.values()].every((digest) => digest === configured))
     return { goals, atOnce, missing };
   const requiredToken = (node: string) => required.get(node) ?? null;
   return {
@@ -84,6 +91,28 @@ export function settleToken(
     atOnce,
     missing,
   };
+}
+
+/**
+ * Returns the nodes that are not known to be behind a forwarder, and so would send no token. Once the fleet requires
+ * one, there are none: a new or silent node must not turn the protection off.
+ */
+function wouldBeCutOff(
+  holders: readonly TokenHolder[],
+  probes: ReadonlyMap<string, ProbeResult>,
+  plan: FleetPlan,
+): string[] {
+  const voters = holders.filter(({ isWorker, requires }) => !isWorker && requires !== undefined);
+  const deciding = voters.length > 0 ? voters : holders;
+  if (deciding.some(({ requires }) => requires)) return [];
+  const managed = holders.filter(
+    ({ name, requires, addsToken }) =>
+      !addsToken && (requires !== undefined || factsOf(probes.get(name))?.oldDaemon),
+  );
+  const isHeard = (node: string): boolean =>
+    deciding.some(({ name }) => factsOf(probes.get(name))?.paths?.watched[node]?.up.length);
+  const members = selfManagedHosts(plan).filter(({ name }) => !isHeard(name));
+  return [...managed, ...members].map(({ name }) => name).sort();
 }
 
 /** Returns the warnings about a change of the token: who delays it, and why daemons restart together. */

@@ -28,8 +28,11 @@ export interface SettingsSource {
 
 type Values = Readonly<z.output<typeof SETTINGS>>;
 
-export interface FleetSettings extends Omit<Values, "paths" | "onboarding"> {
+export interface FleetSettings extends Omit<Values, "paths" | "onboarding" | "requireAuth"> {
   readonly onboarding: NonNullable<Values["onboarding"]>;
+  readonly requireAuth: boolean;
+  /** `requireAuth` is true only by default, so it waits until every node has a forwarder. */
+  readonly isAuthByDefault?: true;
   readonly rollout: RolloutSettings;
   /** This is null if nodes reach each other at their own addresses. */
   readonly paths: PathsSettings | null;
@@ -108,6 +111,8 @@ export function readSettings(source: SettingsSource): ReadSettings {
     ...(values.identity === "off" || values.identity === "both" ? ["identity"] : []),
   ];
   const onboarding = values.onboarding ?? "manual";
+  const isAuthByDefault = values.requireAuth === null && paths !== null && has("clusterToken");
+  const requireAuth = values.requireAuth ?? isAuthByDefault;
   const rollout = resolveRollout(values.rollout, given("rollout"), values.healthSeconds, fail);
   const startGeneration = generationWhileOff(given("selfProvisioning"));
   mistakes.push(...unknownSettings(source.names, [...Object.keys(SETTINGS.shape), ...SECRETS]));
@@ -119,6 +124,8 @@ export function readSettings(source: SettingsSource): ReadSettings {
       paths,
       onboarding,
       rollout,
+      requireAuth,
+      ...(isAuthByDefault ? { isAuthByDefault } : {}),
       ...(lacksIdentitySecret ? { lacksIdentitySecret } : {}),
       ...(sharedSecretSettings.length > 0 ? { sharedSecretSettings } : {}),
       ...(hasIdentities ? { hasIdentities } : {}),
@@ -126,7 +133,7 @@ export function readSettings(source: SettingsSource): ReadSettings {
       ...(preset ? { presetOrigins: origins.filter(({ path }) => !mistaken.has(path[0])) } : {}),
     },
     mistakes,
-    missing: missingSecrets({ ...values, paths, onboarding, rollout }, has),
+    missing: missingSecrets({ ...values, paths, onboarding, rollout, requireAuth }, has),
   };
 }
 

@@ -19,6 +19,11 @@ export function flag(fallback: boolean) {
   return z.preprocess(truth, z.boolean("true or false").default(fallback));
 }
 
+/** Returns a switch whose default depends on other things. It is null if it is not set. */
+export function optionalFlag() {
+  return optional(z.preprocess(truth, z.boolean("true or false")));
+}
+
 /** Returns a switch whose default in Pulumi.yaml is `on` or `off`, which the engine does not check. */
 export function onOff(fallback: boolean) {
   const words = z.union([z.boolean(), z.literal(["true", "on", "false", "off"])], "true or false");

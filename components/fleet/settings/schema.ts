@@ -12,7 +12,18 @@ import { MAX_PROBE_MS } from "../../ssh/limits";
 import { daemonPaths } from "./daemonPaths";
 import { FEATURE_SETTINGS } from "./features";
 import { firewall } from "./firewall";
-import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
+import {
+  choice,
+  count,
+  flag,
+  isEmpty,
+  mapping,
+  onOff,
+  optional,
+  optionalFlag,
+  patterns,
+  text,
+} from "./kinds";
 import { DEFAULT_POLICY, policy } from "./policy";
 import { rollout } from "./rollout";
 
@@ -147,9 +158,10 @@ export const SETTINGS = z.object({
   inventoryCopy: choice("without-ssh", "whole", "none").meta({
     description: "The daemon's copy of the inventory: `without-ssh`, `whole` or `none`.",
   }),
-  requireAuth: flag(false).meta({
+  requireAuth: optionalFlag().meta({
     description:
       "Make the daemons require `p2p:clusterToken`, as soon as the token can be delivered to every deployed host.",
+    unset: "`true` once every node has a forwarder",
   }),
   firewall: firewall.meta({
     description:

@@ -77,7 +77,7 @@ function findCutOff(tasks: readonly Task[], start: RunStart): CutOff | undefined
       activate.spec.state === "present" && mayBeWorking(name, found),
   );
   return (
-    byToken(live, leader, config.requireAuth) ??
+    byToken(live, leader, config.requireAuth && !config.isAuthByDefault) ??
     byForwarders(live, leader, config.paths !== null, plan.coordinator)
   );
 }
