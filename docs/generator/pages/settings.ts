@@ -88,7 +88,8 @@ export function groupTable(name: string): string {
 export function withConfigSection(project: string): string {
   const section = new Document({}, { compat: "yaml-1.1" });
   for (const [name, one] of Object.entries(documented())) {
-    const type = typeOf(one);
+    // The engine would refuse the empty text, which stands for an absent setting, as a boolean.
+    const type = typeOf(one) === "boolean" && one.default === undefined ? undefined : typeOf(one);
     const keys = rowsOf(one).map(({ key, fallback }) => `${key} (${fallback})`);
     const about = [one.description, ...(keys.length > 0 ? [`Keys: ${keys.join(", ")}.`] : [])];
     const description = new Scalar(plain(about.join(" ")));
