@@ -108,14 +108,17 @@ describe("without that setting", () => {
     stack.hosts.run = () =>
       Promise.resolve({ ok: true, milliseconds: 1, stdout: "", stderr: "", code: SUDO_REFUSED });
     await withSharedSecret(stack);
+    // In the last run, its peers have seen the Mac run.
+    Object.assign(stack.outputs.hosts?.["h1"] ?? {}, { state: "healthy", deployed: undefined });
     stack.hosts.faults.set("h5", "no SSH");
-    const { said } = await stack.up();
+    const { recap, said } = await stack.up();
     expect(certified(stack)).toEqual(["h2", "h3", "h4"]);
-    expect(said).toContain("Fleet: yellow");
+    const codes = recap.conditions?.map(({ code }) => code).sort();
+    expect(codes).toEqual(["certificate-missing", "member-outdated", "unreachable"]);
     expect(said).toContain("not known to have a certificate that works: h1, h5");
-    expect(said).toContain("npx fleet install");
+    expect(said).toContain("npx fleet install h1");
     stack.hosts.faults.clear();
-    await stack.up();
+    await stack.up({ P2P_LIMIT: "h5" });
     expect([certified(stack), stack.hosts.started]).toEqual([HOSTS.slice(1), []]);
   });
 });

@@ -30,7 +30,7 @@ export interface FleetState extends KnownNumbers {
   readonly leader?: LeaderState;
   /** The voters that were applied last; undefined before the first run. */
   readonly voters?: readonly string[];
-  /** This is undefined with `p2p:identity: off`. */
+  /** This is undefined if the last run gave no certificates. */
   readonly identity?: IdentityState;
 }
 

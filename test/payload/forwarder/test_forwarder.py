@@ -11,7 +11,7 @@ sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(
 
 from forwarder import events
 from forwarder.config import settings
-from forwarder.http.http1 import Chunked, Length, Malformed, read_request, read_response
+from forwarder.http.http1 import Chunked, Malformed, read_request, read_response
 from forwarder.routing import tailnet_devices
 from forwarder.routing.choice import Choice
 

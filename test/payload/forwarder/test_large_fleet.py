@@ -19,7 +19,13 @@ from forwarder.relay.stream import OPEN, pack
 from forwarder.routing.path_check import PathCheck
 from forwarder.routing.peer import Peer
 
-OWN = {"node": "n0", "inboundPort": 8779, "adminPort": 8778, "identity": {"file": "/identity", "roots": "/roots"}, "tailnet": "tun"}
+OWN = {
+    "node": "n0",
+    "inboundPort": 8779,
+    "adminPort": 8778,
+    "identity": {"file": "/identity", "roots": "/roots"},
+    "tailnet": "tun",
+}
 
 
 def address_of(index):

@@ -1,6 +1,6 @@
 import { eventually } from "../../../eventually";
 import { cleanUp } from "../paths/forwarders";
-import { isAt, type Member, relayed } from "./relayed";
+import { isAt, type Member, PATIENT, relayed } from "./relayed";
 
 jest.setTimeout(180_000);
 let members: Record<string, Member>;
@@ -15,7 +15,7 @@ const isOver = (relay: string) =>
   });
 
 beforeAll(async () => {
-  members = await relayed({ relays: ["r1", "r2"], own: { silenceSeconds: 6 } });
+  members = await relayed({ relays: ["r1", "r2"], own: { ...PATIENT, silenceSeconds: 6 } });
   for (const name of ["a", "b"]) for (const relay of ["r1", "r2"]) await isAt(member(name), relay);
 });
 afterAll(cleanUp);

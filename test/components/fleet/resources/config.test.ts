@@ -3,7 +3,7 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { readConfig } from "../../../../components/fleet/resources/config";
 import { type FleetConfig } from "../../../../components/fleet/run/fleetConfig";
-import { SECRETS } from "../../../../components/fleet/settings/secrets";
+import { SECRET_MEANINGS } from "../../../../components/fleet/settings/secrets";
 
 function read(values: Record<string, string>) {
   const config = Object.entries(values).map(([key, value]) => [`p2p:${key}`, value]);
@@ -116,7 +116,7 @@ describe("readConfig", () => {
     expect(settings.filter((key) => !page.includes(`\n| \`${key}\``))).toEqual([]);
     // Secrets are strings and have no default.
     const unchecked = settings.filter((key) => !project.includes(`\n  ${key}:\n`));
-    expect(unchecked.sort()).toEqual([...SECRETS].sort());
+    expect(unchecked.sort()).toEqual(Object.keys(SECRET_MEANINGS).sort());
   });
 
   it("reads lists, shares and paths", () => {
