@@ -142,8 +142,7 @@ config:
     default: without-ssh
     description: "The daemon's copy of the inventory: without-ssh, whole or none."
   requireAuth:
-    type: boolean
-    default: false
+    default: ""
     description: >-
       Make the daemons require p2p:clusterToken, as soon as the token can be delivered to every deployed host.
   firewall:
