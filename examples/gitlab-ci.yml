@@ -1,4 +1,6 @@
 # The fleet's jobs for GitLab. Read docs/operate/pull-requests.md first: the job preview has root on every host.
+variables:
+  NPM_CONFIG_YES: "false" # npx never fetches "fleet", which is somebody else's name at the registry
 default:
   image: pulumi/pulumi-nodejs
   before_script: [npm ci]

@@ -21,6 +21,7 @@ export interface CiJob {
   hasReviewers(environment: string): Promise<boolean>;
 }
 
+/** Anybody can copy a marker into a comment or an issue, so only those that this token's account has written count. */
 export interface Forge {
   readonly deployment: CiJob;
   /** Number of the pull or merge request that this job runs for. */
@@ -108,7 +109,7 @@ export async function askFor<Value>(
 export async function findFirst<Entry>(
   api: Api,
   path: string,
-  fits: (entry: Entry) => boolean,
+  fits: (entry: Entry) => boolean | Promise<boolean>,
 ): Promise<Entry | undefined> {
   const join = path.includes("?") ? "&" : "?";
   for (let page = 1; ; page += 1) {
@@ -117,7 +118,7 @@ export async function findFirst<Entry>(
     if (!Array.isArray(answer))
       throw new ForgeError(`${api.name}: GET ${path}: the answer is not a list`);
     const entries = answer as readonly Entry[];
-    const found = entries.find(fits);
-    if (found || entries.length < PAGE) return found;
+    for (const entry of entries) if (await fits(entry)) return entry;
+    if (entries.length < PAGE) return undefined;
   }
 }

@@ -1,12 +1,14 @@
 import { readFileSync } from "node:fs";
 import { UsageError } from "../common/usageError";
 import { type Api, ask, type CiJob, findFirst, type Forge } from "./forge";
+import { ownAccount } from "./githubAccount";
 import { gitHubDeployment, type Sender } from "./githubDeployment";
 
 interface Entry {
   readonly id: number;
   readonly number: number;
   readonly body: string | null;
+  readonly user?: Sender | null;
   /** Set only for pull requests, which the API lists among the issues. */
   readonly pull_request?: object;
   /** Set once a pull request is merged. */
@@ -19,6 +21,7 @@ export class GitHub implements Forge {
     readonly request: number | undefined,
     readonly pushed: string | undefined,
     readonly deployment: CiJob,
+    private readonly isOwn: (author: Sender) => Promise<boolean>,
   ) {}
 
   async requestOf(commit: string): Promise<number | undefined> {
@@ -40,14 +43,18 @@ export class GitHub implements Forge {
 
   private find(request: number, marker: string): Promise<Entry | undefined> {
     const path = `issues/${request}/comments`;
-    return findFirst<Entry>(this.api, path, (entry) => isMarked(entry, marker));
+    return findFirst<Entry>(this.api, path, (entry) => this.isOurs(entry, marker));
+  }
+
+  private async isOurs({ body, user }: Entry, marker: string): Promise<boolean> {
+    return body?.startsWith(marker) === true && !!user && this.isOwn(user);
   }
 
   async openIssue(marker: string): Promise<number | undefined> {
     const found = await findFirst<Entry>(
       this.api,
       "issues?state=open",
-      (entry) => entry.pull_request === undefined && isMarked(entry, marker),
+      (entry) => entry.pull_request === undefined && this.isOurs(entry, marker),
     );
     return found?.number;
   }
@@ -67,8 +74,6 @@ export class GitHub implements Forge {
   }
 }
 
-const isMarked = ({ body }: Entry, marker: string): boolean => body?.startsWith(marker) === true;
-
 /**
  * Returns the forge in a job of GitHub Actions, and undefined elsewhere.
  * @throws UsageError if the token is missing
@@ -81,9 +86,10 @@ export function gitHubOf(env: NodeJS.ProcessEnv): GitHub | undefined {
       "GITHUB_TOKEN is not set",
       "add this to the workflow's step: env: { GITHUB_TOKEN: ${{ github.token }} }",
     );
+  const root = api ?? "https://api.github.com";
   const repositoryApi: Api = {
     name: "GitHub",
-    url: `${api ?? "https://api.github.com"}/repos/${repository}`,
+    url: `${root}/repos/${repository}`,
     headers: {
       accept: "application/vnd.github+json",
       authorization: `Bearer ${token}`,
@@ -100,15 +106,17 @@ export function gitHubOf(env: NodeJS.ProcessEnv): GitHub | undefined {
     typeof number === "number" ? number : undefined,
     isOnBranch ? env["GITHUB_SHA"] : undefined,
     gitHubDeployment(repositoryApi, env, event.sender),
+    ownAccount({ ...repositoryApi, url: root }),
   );
 }
 
 interface Event {
   readonly pull_request?: { readonly number?: unknown };
   readonly sender?: Sender;
+  readonly repository?: { readonly private?: unknown };
 }
 
 /** Reads the event that started the job from its JSON file. */
-function readEvent(file: string | undefined): Event {
+export function readEvent(file: string | undefined): Event {
   return file ? (JSON.parse(readFileSync(file, "utf8")) as Event) : {};
 }

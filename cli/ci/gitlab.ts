@@ -2,23 +2,32 @@ import * as z from "zod";
 import { UsageError } from "../common/usageError";
 import { type Api, ask, askFor, type CiJob, findFirst, type Forge } from "./forge";
 
-interface Note {
+interface Authored {
+  readonly author?: { readonly id?: number } | null;
+}
+interface Note extends Authored {
   readonly id: number;
   readonly body: string;
 }
-interface Issue {
+interface Issue extends Authored {
   /** The number shown to users. */
   readonly iid: number;
   readonly description: string | null;
   readonly state: string;
 }
 
+const USER = z.object({ id: z.number() });
+
 export class GitLab implements Forge {
+  private account: Promise<z.infer<typeof USER>> | undefined;
+
   constructor(
     private readonly api: Api,
     readonly request: number | undefined,
     readonly pushed: string | undefined,
     readonly deployment: CiJob,
+    /** The address of the API itself, above the project's. */
+    private readonly root: string,
   ) {}
 
   async requestOf(commit: string): Promise<number | undefined> {
@@ -41,14 +50,23 @@ export class GitLab implements Forge {
 
   private find(request: number, marker: string): Promise<Note | undefined> {
     const path = `merge_requests/${request}/notes`;
-    return findFirst<Note>(this.api, path, (note) => note.body.startsWith(marker));
+    return findFirst<Note>(
+      this.api,
+      path,
+      (note) => note.body.startsWith(marker) && this.isOwn(note),
+    );
+  }
+
+  private async isOwn({ author }: Authored): Promise<boolean> {
+    this.account ??= askFor({ ...this.api, url: this.root }, "user", USER);
+    return author?.id === (await this.account).id;
   }
 
   async openIssue(marker: string): Promise<number | undefined> {
     const found = await findFirst<Issue>(
       this.api,
       "issues?state=opened",
-      ({ description }) => description?.startsWith(marker) === true,
+      (issue) => issue.description?.startsWith(marker) === true && this.isOwn(issue),
     );
     return found?.iid;
   }
@@ -91,6 +109,7 @@ export function gitLabOf(env: NodeJS.ProcessEnv): GitLab | undefined {
     Number.isInteger(request) && request > 0 ? request : undefined,
     env["CI_PIPELINE_SOURCE"] === "push" ? env["CI_COMMIT_SHA"] : undefined,
     gitLabDeployment(projectApi, env),
+    api,
   );
 }
 

@@ -32,6 +32,7 @@ import {
   renderPreview,
   type Since,
 } from "./markdown";
+import { forReaders, JobLog } from "./privacy";
 import { sinceReview } from "./review";
 
 export interface CiOptions {
@@ -58,18 +59,20 @@ export async function checkInCi(options: CheckOptions): Promise<number> {
   const fleet = join(projectRoot(), "bin", "fleet.js");
   const ask = async (command: "check" | "plan") => {
     let output = "";
+    const log = new JobLog((text) => (output += text));
     const code = await foreground([process.execPath, fleet, command, "--stack", options.stack], {
       // The job has no login, so that it can check forks too.
       env: { ...process.env, NO_COLOR: "1", [ESC_OPTIONAL]: "1" },
-      onOutput: (text) => (output += text),
+      print: log.print,
     });
+    log.end();
     return { code, output };
   };
   const base = options.base ?? baseOfRequest(process.env);
   const change =
     base === undefined || base === ""
       ? undefined
-      : await checkChange(options.stack, base, options.neverDeployed);
+      : forReaders(await checkChange(options.stack, base, options.neverDeployed));
   process.stdout.write(change?.text ?? "");
   const check = await ask("check");
   // With errors the plan would only repeat them.
@@ -177,9 +180,7 @@ export async function driftInCi(args: readonly string[], options: CiOptions): Pr
 
 async function preview(args: readonly string[], stack: string): Promise<PreviewResult> {
   let output = "";
-  const onOutput = (text: string): void => {
-    output = (output + text).slice(-KEPT);
-  };
+  const log = new JobLog((text) => (output = (output + text).slice(-KEPT)));
   const words = ["preview", "--suppress-outputs", "--non-interactive", "--color", "never"];
   const folder = mkdtempSync(join(tmpdir(), "fleet-ci-"));
   const record = join(folder, "events.json");
@@ -199,15 +200,16 @@ async function preview(args: readonly string[], stack: string): Promise<PreviewR
           ...engineEnvironment([...words, ...given]),
         },
         isPulumi: true,
-        onOutput,
+        print: log.print,
       }),
     );
+    log.end();
     const plan = recap?.plan && withOtherSteps(recap.plan, await readSteps(record));
-    return { stack, code, recap: recap && { ...recap, plan }, output };
+    return { stack, code, recap: forReaders(recap && { ...recap, plan }), output };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     // Published as a failed preview, so that the comment of an earlier push does not stay.
-    const message = `fleet: ${error.message}${error.hint ? `\n  ${error.hint}` : ""}\n`;
+    const message = forReaders(`fleet: ${error.message}${error.hint ? `\n  ${error.hint}` : ""}\n`);
     process.stderr.write(message);
     return { stack, code: 2, recap: null, output: message };
   } finally {

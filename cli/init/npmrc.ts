@@ -1,4 +1,4 @@
-/** Lets npm 12 fetch this package from Git or from a URL, which it refuses unless the project's .npmrc allows it. */
+/** Adds the settings that a project needs to its .npmrc. A value that the file has already is kept. */
 
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,14 +16,25 @@ function settingFor(given: string): string | undefined {
 }
 
 /**
- * Allows the source for the project's own dependencies only. A value that the file has already is kept.
+ * Lets npm 12 fetch this package from Git or from a URL, for the project's own dependencies only.
  * @returns whether the file was written
  */
 export function allowSource(folder: string, spec: string): boolean {
-  const [setting, file] = [settingFor(spec), join(folder, NPMRC)];
-  if (setting === undefined) return false;
+  const setting = settingFor(spec);
+  return setting !== undefined && addSetting(folder, setting, "root");
+}
+
+/**
+ * Keeps npx from fetching packages unasked. The name `fleet` at the registry is not ours, and before `npm ci`,
+ * `npx fleet` would run that package.
+ * @returns whether the file was written
+ */
+export const forbidFetching = (folder: string): boolean => addSetting(folder, "yes", "false");
+
+function addSetting(folder: string, setting: string, value: string): boolean {
+  const file = join(folder, NPMRC);
   const text = existsSync(file) ? readFileSync(file, "utf8") : "";
   if (new RegExp(`^\\s*${setting}\\s*=`, "m").test(text)) return false;
-  appendFileSync(file, `${/[^\n]$/.test(text) ? "\n" : ""}${setting}=root\n`);
+  appendFileSync(file, `${/[^\n]$/.test(text) ? "\n" : ""}${setting}=${value}\n`);
   return true;
 }

@@ -18,7 +18,7 @@ import { firstInventory, type HostChoice } from "./inventory";
 import { type NetworkOptions, networkSettings, pinPrograms } from "./network";
 import { newFleet } from "./newFleet";
 import { nextCommands, secretsCommandLine } from "./next";
-import { allowSource, NPMRC } from "./npmrc";
+import { allowSource, forbidFetching, NPMRC } from "./npmrc";
 import {
   addCommand,
   install,
@@ -107,7 +107,8 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     )
     .map(([path]) => path);
   const usesNpm = !isClone && managerOf(folder, ROOT) === "npm";
-  if (usesNpm && allowSource(folder, dependency)) written.push(NPMRC);
+  const allowsSource = usesNpm && allowSource(folder, dependency);
+  if ((!isClone && forbidFetching(folder)) || allowsSource) written.push(NPMRC);
   const workspace = isClone || usesNpm ? undefined : allowUnbuiltPackages(folder);
   if (workspace !== undefined) written.push(workspace);
   const missing = isClone ? undefined : completePackages(folder, dependency, sdk, options);

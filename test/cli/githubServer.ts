@@ -3,12 +3,21 @@
 import { createServer, type IncomingMessage } from "node:http";
 import { type AddressInfo } from "node:net";
 
+export interface Account {
+  readonly login: string;
+  readonly type: "User" | "Bot";
+}
+
+export const ACTIONS: Account = { login: "github-actions[bot]", type: "Bot" };
+
 export interface Comment {
+  readonly user: Account;
   readonly id: number;
   body: string;
 }
 
 export interface Issue {
+  readonly user: Account;
   readonly number: number;
   title: string;
   body: string;
@@ -19,7 +28,7 @@ export interface Issue {
 
 export interface Review {
   readonly state: "approved" | "rejected" | "pending";
-  readonly user: { readonly login: string; readonly type: "User" | "Bot" };
+  readonly user: Account;
   readonly environments: readonly { readonly name: string }[];
 }
 
@@ -33,6 +42,8 @@ export interface Answer {
 const LONGEST_BODY = 65_536;
 
 export class GitHubServer {
+  /** The token belongs to this account. */
+  account = ACTIONS;
   readonly issues: Issue[] = [];
   /** Commit → pull requests that contain it. */
   readonly commits = new Map<string, readonly Issue[]>();
@@ -77,14 +88,15 @@ export class GitHubServer {
       body: "",
       state: "open",
       comments: [],
+      user: this.account,
       ...issue,
     };
     this.issues.push(made);
     return made;
   }
 
-  addComment(issue: Issue, body: string): Comment {
-    const comment = { id: (this.lastId += 1), body };
+  addComment(issue: Issue, body: string, user = this.account): Comment {
+    const comment = { id: (this.lastId += 1), body, user };
     issue.comments.push(comment);
     return comment;
   }
@@ -96,7 +108,10 @@ export class GitHubServer {
       return { status: 401, body: { message: "Bad credentials" } };
     const path = pathname.replace(/^\/repos\/team\/fleet\//, "");
     const value = (text === "" ? {} : JSON.parse(text)) as { body?: string; title?: string };
-    if (!this.isPermitted(method, path))
+    if (path === "/graphql") return { status: 200, body: { data: { viewer: this.account } } };
+    if (path === "/user" && this.account.type === "User")
+      return { status: 200, body: this.account };
+    if (path === "/user" || !this.isPermitted(method, path))
       return { status: 403, body: { message: "Resource not accessible by integration" } };
     if (method !== "GET") {
       if ((value.body ?? "").length > LONGEST_BODY)

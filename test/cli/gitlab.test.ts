@@ -46,7 +46,7 @@ describe("fleet ci on GitLab", () => {
     expect(gitLab).toMatchObject({ pushed: "a1b2", request: undefined });
     expect(await gitLab?.requestOf("a1b2")).toBe(5);
     expect(await gitLab?.commentIn(5, MARK)).toBeUndefined();
-    server.notes.push({ id: 1, body: `${MARK}\nread` });
+    server.notes.push({ id: 1, body: `${MARK}\nread`, author: { id: 42 } });
     expect(await gitLab?.commentIn(5, MARK)).toBe(`${MARK}\nread`);
     expect(gitLabOf(env)?.pushed).toBeUndefined();
   });
@@ -77,7 +77,7 @@ describe("fleet ci on GitLab", () => {
     await gitLab.updateIssue(3, "Fleet prod: red", `${MARK}\nmore`);
     await gitLab.closeIssue(3, "In order again.");
     const closed = { title: "Fleet prod: red", description: `${MARK}\nmore`, state: "closed" };
-    expect(server.issues).toEqual([{ iid: 3, ...closed }]);
+    expect(server.issues).toEqual([{ iid: 3, author: { id: 42 }, ...closed }]);
     expect(await gitLab.openIssue(MARK)).toBeUndefined();
   });
 

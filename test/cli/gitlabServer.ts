@@ -4,11 +4,16 @@ import { createServer, type IncomingMessage } from "node:http";
 import { type AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 
+/** The token belongs to this account. */
+const author = { id: 42 };
+
 interface Note {
+  readonly author: { readonly id: number };
   readonly id: number;
   body: string;
 }
 interface Issue {
+  readonly author: { readonly id: number };
   readonly iid: number;
   title: string;
   description: string;
@@ -49,20 +54,23 @@ export class GitLabServer {
     const path = pathname.replace("/api/v4/projects/7/", "");
     const value = (sent === "" ? {} : JSON.parse(sent)) as Record<string, string>;
     if (method !== "GET") this.writes.push(`${method} ${path}`);
+    if (path === "/api/v4/user") return author;
     if (method === "PUT") return this.change(path, value);
     // A slash in a branch's name must be encoded.
     if (path === "repository/branches/release%2Fmain") return { commit: { id: this.head } };
     if (path === "repository/commits/a1b2/merge_requests") return [{ iid: 5, state: "merged" }];
     const { body = "", title = "", description = "" } = value;
     if (path === "merge_requests/5/notes")
-      return method === "GET" ? page(this.notes, query) : added(this.notes, { id: 100, body });
+      return method === "GET"
+        ? page(this.notes, query)
+        : added(this.notes, { id: 100, body, author });
     if (path === "issues")
       return method === "GET"
         ? page(
             this.issues.filter(({ state }) => state === query.get("state")),
             query,
           )
-        : added(this.issues, { iid: 3, title, description, state: "opened" });
+        : added(this.issues, { iid: 3, title, description, state: "opened", author });
     return path === "issues/3/notes" ? { id: 101, body } : undefined;
   }
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { allowSource } from "../../cli/init/npmrc";
+import { allowSource, forbidFetching } from "../../cli/init/npmrc";
 
 let folder: string;
 beforeEach(() => (folder = mkdtempSync(join(tmpdir(), "npmrc-"))));
@@ -29,4 +29,10 @@ it("keeps the team's lines, and its own choice", () => {
   expect(read()).toBe("fund=false\nallow-git=root\n");
   writeFileSync(file(), "allow-git = all\n");
   expect([allowSource(folder, "github:a/b"), read()]).toEqual([false, "allow-git = all\n"]);
+});
+
+it("keeps npx from fetching, in a project as in this repository", () => {
+  expect([forbidFetching(folder), forbidFetching(folder)]).toEqual([true, false]);
+  expect(read()).toBe("yes=false\n");
+  expect(readFileSync(join(__dirname, "../../.npmrc"), "utf8")).toMatch(/^yes=false$/m);
 });

@@ -88,7 +88,7 @@ describe("a state that 0.13.0 has written", () => {
   }
 
   it("shows no edits for what it stores otherwise", async () => {
-    expect(await planOf(await olderStack())).not.toMatch(/ssh_|planted/);
+    expect(await planOf(await olderStack())).not.toMatch(/Changed|→|planted/);
   });
 
   it("loses its secrets with the next up, also if that reaches no host", async () => {
@@ -138,6 +138,6 @@ describe("with p2p:relay: open, a plan", () => {
     const stack = newStack({ relay: "open" });
     await stack.up();
     stack.edit("w3", {});
-    expect(await planOf(stack)).not.toMatch(/outdated rules|network access/);
+    expect(await planOf(stack)).not.toMatch(/outdated rules/);
   });
 });

@@ -22,6 +22,7 @@ permissions: {}
 
 env:
   SSH_AUTH_SOCK: /tmp/fleet-ssh-agent
+  NPM_CONFIG_YES: "false" # npx never fetches "fleet", which is somebody else's name at the registry
 
 jobs:
   check:
