@@ -15,13 +15,13 @@ export const FULL = "--full shows all";
 
 const SHOWN_DETAILS = 4;
 
-export function verdictLines(
-  status: FleetStatus,
-  concerns: readonly Concern[],
-  width: number,
-): string[] {
+const countOf = ({ length }: readonly Concern[]): string =>
+  length === 0 ? "OK" : plural(length, "problem");
+
+/** Returns the sentences with which the terminal and the page begin. */
+export function verdictOf(status: FleetStatus, concerns: readonly Concern[]): string {
   const { hosts, leader, voters } = status;
-  if (hosts.length === 0) return ["No host is deployed."];
+  if (hosts.length === 0) return "No host is deployed.";
   const healthy = hosts.filter(({ state }) => state === "HEALTHY").length;
   const [commit] = commitsOf(hosts);
   const leads = leader?.state === "one" && !status.lostContact?.isLeaderCutOff;
@@ -35,13 +35,22 @@ export function verdictLines(
     ...(leader?.state === "none" ? ["nobody leads"] : []),
   ];
   const count = concerns.length;
-  const verdict = count === 0 ? "OK" : plural(count, "problem");
+  const verdict = countOf(concerns);
   const [needs, itself] = count === 1 ? ["needs", "itself"] : ["need", "themselves"];
   const outlook = concerns.some(({ next }) => next) ? `${needs} attention` : `will mend ${itself}`;
-  const paint = exitCodeOf(status) !== 0 ? colour.red : count > 0 ? colour.yellow : colour.green;
   const sentence = singleLine(new Intl.ListFormat("en").format(clauses));
   const lead = count === 0 ? `${verdict}:` : `${verdict} ${outlook}.`;
-  const [first = "", ...rest] = wrap(`${lead} ${sentence}.`, width, "", "  ");
+  return `${lead} ${sentence}.`;
+}
+
+export function verdictLines(
+  status: FleetStatus,
+  concerns: readonly Concern[],
+  width: number,
+): string[] {
+  const [verdict, count] = [countOf(concerns), concerns.length];
+  const paint = exitCodeOf(status) !== 0 ? colour.red : count > 0 ? colour.yellow : colour.green;
+  const [first = "", ...rest] = wrap(verdictOf(status, concerns), width, "", "  ");
   return [first.replace(verdict, colour.bold(paint(verdict))), ...rest];
 }
 

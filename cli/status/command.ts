@@ -50,6 +50,8 @@ export function statusCommand(): Command {
           throw new UsageError("--history shows one host or the fleet: leave out --limit");
         if (options.strict)
           throw new UsageError("--strict judges the present: leave out --history");
+        if (options.html !== undefined)
+          throw new UsageError("--html shows the present: leave out --history");
         const days = positive("--days", options.days);
         const { stack } = options;
         const file = given === undefined ? {} : { file: given };

@@ -33,6 +33,8 @@ export interface LoadStatusOptions {
 interface LoadedStatus {
   readonly status: FleetStatus;
   readonly adviser: Adviser;
+  /** The number of deployed hosts, also of those that other stacks manage. */
+  readonly fleetSize: number;
   /** Prints mistakes in the inventory or the stack's settings. */
   readonly tellMistakes: () => void;
 }
@@ -76,6 +78,9 @@ export async function loadStatus(
       tunnels,
     },
     adviser: adviserFor(whole.hosts, observed, invocations, code),
+    fleetSize: shardPlan
+      ? [...whole.hosts.values()].filter(({ action }) => action === "deploy").length
+      : hosts.length,
     tellMistakes: () => {
       printErrors(inventory.findings, file);
       reportFaults(whole);

@@ -1,4 +1,4 @@
-/** Renders the page of `fleet status --html`, which has no scripts and no external resources. Pure. */
+/** Renders the page of `fleet status --html`, which needs no external resources. Pure. */
 
 import { type FleetCost } from "../../components/features/monitoring/cost/cost";
 import {
@@ -24,62 +24,89 @@ import { summarizeWork } from "../../components/fleet/work/text";
 import { hostList } from "../../components/shared/hostList";
 import { escapeHtml } from "../../components/shared/html";
 import { type Concern } from "../health/concern";
-import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
+import { exitCodeOf, type FleetStatus, type HostStatus } from "../health/fleetStatus";
 import { describeRepair, isRepairing } from "../health/lastPass";
 import { byProvider, type ProviderStatus, type Trouble } from "../health/providers";
 import { describeCommits, describeRollout } from "../health/rollout";
+import { verdictOf } from "../health/verdict";
 import { type Adviser, plainAdviser } from "./adviser";
 import { attentionOf } from "./attention";
 import { macRemarks, pendingLines } from "./codeConcerns";
 import { type Column, small, table, time } from "./html";
 import { hostTable } from "./pageHosts";
 import { copyTable, queueTables, serviceTable } from "./pageRound";
+import { SCRIPT, SCRIPT_HASH } from "./pageScript";
 import { STYLE } from "./pageStyle";
+import { remarksOf } from "./remarks";
 import { SHOWN_CONCERNS } from "./section";
 
 /** These limit the names in one line, and the problems of one provider. The table of hosts has all of them. */
 const SHOWN_HOSTS = 3;
 const SHOWN_TROUBLES = 5;
 
+/** A page is old after this long, and one that is refreshed only after three of its pauses more. */
+const FRESH_SECONDS = 600;
+
+export interface PageOptions {
+  /** A browser reloads the page after this many seconds. @default never */
+  readonly refresh?: number | undefined;
+  /** The fleet has this many hosts, of which the status may have only some. @default those of the status */
+  readonly fleetSize?: number;
+  /** Says why the probe after this status has failed. @default it has not */
+  readonly failure?: string;
+}
+
+/** Returns whether a text is a page that this or an earlier version has rendered. */
+export const isStatusPage = (text: string): boolean =>
+  /^<!doctype html>\n[^]*content="default-src 'none'; [^]*<h2>By provider<\/h2>/.test(text);
+
 /**
  * Renders the whole page.
  * @param at the time of the probe
- * @param refresh seconds after which a browser reloads the page; undefined for never
  * @param adviser knows the next steps
  */
 export function renderPage(
   status: FleetStatus,
   at: Date,
-  refresh?: number,
+  { refresh, fleetSize = status.hosts.length, failure }: PageOptions = {},
   adviser: Adviser = plainAdviser(status),
 ): string {
   const { hosts, cost, leader } = status;
   const { concerns, steps } = attentionOf(status, adviser);
   const healthy = hosts.filter(({ state }) => state === "HEALTHY").length;
-  const count = `, ${counted(concerns.length, "problem")}`;
-  const title = `${healthy} of ${hosts.length} nodes healthy${concerns.length === 0 ? "" : count}`;
-  const isIll = healthy < hosts.length || status.lostContact?.isLeaderCutOff;
-  const tone = isIll ? "ill" : concerns.length > 0 ? "warn" : "well";
+  const count = concerns.length === 0 ? "" : `, ${counted(concerns.length, "problem")}`;
+  const caveats = [
+    failure === undefined ? "" : "The last probe has failed, so this is out of date. ",
+    hosts.length < fleetSize
+      ? `This is only ${hosts.length} of the fleet's ${fleetSize} hosts. `
+      : "",
+  ].join("");
+  const title = `${escapeHtml(caveats)}${healthy} of ${hosts.length} nodes healthy${count}`;
+  const needsAction = exitCodeOf(status) !== 0 && concerns.some(({ next }) => next);
+  const isAmiss = concerns.length > 0 || exitCodeOf(status) !== 0;
+  const tone = needsAction || failure !== undefined ? "ill" : isAmiss ? "warn" : "well";
+  const staleAt = at.getTime() + (FRESH_SECONDS + 3 * (refresh ?? 0)) * 1000;
   return `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src '${SCRIPT_HASH}'">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 ${refresh === undefined ? "" : `<meta http-equiv="refresh" content="${refresh}">\n`}<title>${title}</title>
 <style>${STYLE}</style>
+<script>${SCRIPT}</script>
 </head>
-<body>
-<h1 class="${tone}">${title}</h1>
-<p>As of ${time(at.toISOString())}</p>
-${attention(concerns, steps)}<div class="cards">
+<body data-stale-at="${staleAt}">
+<h1 class="${tone}">${escapeHtml(caveats + verdictOf(status, concerns))}</h1>
+<p>As of ${time(at.toISOString())}${refresh === undefined ? "; this page is not updated" : ""}</p>
+${failure === undefined ? "" : `<p class="ill">${escapeHtml(failure)}</p>\n`}${attention(concerns, steps)}<div class="cards">
 ${leaderCard(status)}
 ${commitCard(status, adviser)}
 ${workCard(status)}
 ${queueCard(status)}
 ${costCard(cost)}${checksCard(status)}
 </div>
-${roundSection(status)}<h2>By provider</h2>
+${notesSection(status, adviser)}${roundSection(status)}<h2>By provider</h2>
 ${providerTable(status)}
 <h2>Hosts</h2>
 ${hostTable(withoutRepeats(hosts, concerns), leader?.leaders)}
@@ -95,24 +122,35 @@ function attention(concerns: readonly Concern[], steps: readonly NextStep[]): st
     const lines = [...details.slice(0, SHOWN_TROUBLES), ...(more > 0 ? [`and ${more} more`] : [])];
     return escapeHtml(text) + lines.map((line) => small(escapeHtml(line))).join("");
   };
-  const list = (some: readonly Concern[]): string =>
-    `<ul class="problems">${some.map((one) => `<li>${itemOf(one)}</li>`).join("")}</ul>`;
-  const rest = concerns.slice(SHOWN_CONCERNS);
-  const folded =
-    rest.length === 0
-      ? ""
-      : `<details><summary>and ${rest.length} more</summary>${list(rest)}</details>`;
   const problems =
     concerns.length === 0
       ? ""
-      : `<div>\n<h2>Problems</h2>\n${list(concerns.slice(0, SHOWN_CONCERNS))}${folded}</div>`;
+      : `<div>\n<h2>Problems</h2>\n${foldedList("problems", concerns.map(itemOf))}</div>`;
   const both = problems + renderNext(steps, asHtml).join("");
   return both === "" ? "" : `<div class="attention">${both}</div>\n`;
 }
 
-/** Leaves out each detail that the list of problems has already. */
+/** Renders a list, whose items after the first few are folded. */
+function foldedList(kind: "problems" | "notes", items: readonly string[]): string {
+  const list = (some: readonly string[]): string =>
+    `<ul class="${kind}">${some.map((item) => `<li>${item}</li>`).join("")}</ul>`;
+  const rest = items.slice(SHOWN_CONCERNS);
+  const folded = `<details><summary>and ${rest.length} more</summary>${list(rest)}</details>`;
+  return list(items.slice(0, SHOWN_CONCERNS)) + (rest.length === 0 ? "" : folded);
+}
+
+/** Renders the terminal's notes. Those about the round have their own section. */
+function notesSection(status: FleetStatus, { context }: Adviser): string {
+  const notes = remarksOf({ ...status, round: undefined }, context.observation.probes);
+  if (notes.length === 0) return "";
+  return `<h2>Notes</h2>\n${foldedList("notes", notes.map(escapeHtml))}\n`;
+}
+
+/** Leaves out each detail that the list of problems has already, unless it is shortened there. */
 function withoutRepeats(hosts: readonly HostStatus[], concerns: readonly Concern[]): HostStatus[] {
-  const listed = concerns.slice(0, SHOWN_CONCERNS).flatMap(({ about }) => about ?? []);
+  const listed = concerns
+    .slice(0, SHOWN_CONCERNS)
+    .flatMap(({ about, text }) => (text.includes("…") ? [] : (about ?? [])));
   return hosts.map((one) => (listed.includes(one.host) ? { ...one, detail: "" } : one));
 }
 

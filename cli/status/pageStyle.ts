@@ -31,6 +31,7 @@ time { white-space: nowrap; }
 .attention { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(26rem, 100%), 1fr)); gap: 1rem; margin-top: 1rem; align-items: start; }
 .attention h2 { margin-top: 0; }
 .problems li { margin: .5rem 0; padding: .1rem .75rem; border-left: 3px solid var(--ill); font-size: .9rem; }
+.notes li { margin: .35rem 0; font-size: .9rem; }
 .next { padding: .75rem 1rem; border: 2px solid var(--fill); border-radius: .5rem; }
 .next ol { margin: 0; padding-left: 1.5rem; }
 .next li + li { margin-top: .6rem; }
@@ -72,7 +73,11 @@ tr:has(+ .below), tr:has(+ .below) td { padding-bottom: 0; border-bottom: 0; }
   td:empty { display: none; }
   td.gauge:empty { display: block; visibility: hidden; height: 0; padding: 0; }
 }
+@media (max-width: 56rem) {
+  .next { order: -1; }
+}
 @media (max-width: 40rem) {
+  h1 { font-size: 1.15rem; }
   body { padding: .75rem; }
   .next { padding: .5rem; }
   td.gauge { font-size: .8rem; }

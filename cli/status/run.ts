@@ -4,7 +4,6 @@ import { existsSync, statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/fleet/common/limit";
 import { commandLine } from "../../components/fleet/next/commandLine";
-import { atomicWrite } from "../../components/shared/atomicWrite";
 import { suggestFrom } from "../../hosts/suggestions";
 import { type LimitOptions } from "../common/limitOption";
 import { positive } from "../common/positive";
@@ -14,7 +13,7 @@ import { exitCodeOf, type FleetStatus } from "../health/fleetStatus";
 import { byProvider } from "../health/providers";
 import { loadSubject, runWhy, type Subject } from "../why/run";
 import { loadStatus, type LoadStatusOptions } from "./load";
-import { renderPage } from "./page";
+import { PageFile } from "./pageFile";
 import { renderScreen } from "./screen";
 import { renderStatus } from "./text";
 
@@ -36,10 +35,26 @@ export async function runStatus(given: string | undefined, options: StatusOption
   if (pause !== undefined && given === "-")
     throw new UsageError("--watch reads the inventory again for each probe: name a file");
   const isHost = given !== undefined && !meansFile(given);
-  for (;;) {
-    await (isHost ? showHost(given, options) : showFleet(given, options, pause));
-    if (pause === undefined) return;
+  const page = options.html === undefined ? undefined : new PageFile(options.html, pause);
+  const show = () => (isHost ? showHost(given, options) : showFleet(given, options, page));
+  // A mistake in the first pass ends the command, because its operator is still there to correct it.
+  await show();
+  while (pause !== undefined) {
     await sleep(pause * 1000);
+    await show().catch((error: unknown) => showFailure(error, pause, page));
+  }
+}
+
+/** Reports a failed pass of `--watch`, such as one that has read the inventory in the middle of an edit. */
+function showFailure(error: unknown, pause: number, page: PageFile | undefined): void {
+  const hint = error instanceof UsageError && error.hint ? ` (${error.hint})` : "";
+  const failure = `${error instanceof Error ? error.message : String(error)}${hint}`;
+  process.stderr.write(`fleet: this probe has failed: ${failure}; trying again in ${pause} s\n`);
+  try {
+    page?.markFailed(failure);
+  } catch (another) {
+    // The page then keeps its time, by which a browser shows that it is old.
+    if (!(another instanceof UsageError)) throw another;
   }
 }
 
@@ -53,13 +68,11 @@ function meansFile(word: string): boolean {
 async function showFleet(
   file: string | undefined,
   options: StatusOptions,
-  refresh: number | undefined,
+  page: PageFile | undefined,
 ): Promise<void> {
-  const { status: whole, adviser, tellMistakes } = await loadStatus(file, options);
+  const { status: whole, adviser, fleetSize, tellMistakes } = await loadStatus(file, options);
   const status = options.limit ? limitedTo(splitPatterns(options.limit), whole) : whole;
-  // A web server may be reading the page.
-  if (options.html !== undefined)
-    atomicWrite(options.html, renderPage(status, new Date(), refresh, adviser));
+  page?.show(status, adviser, fleetSize);
   const isShort = process.stdout.isTTY && !options.full;
   print({ ...status, providers: byProvider(status.hosts) }, options, () =>
     isShort

@@ -83,7 +83,7 @@ it.each([
   ["Pulumi.prod.yaml/page.html", "a part of the path is not a directory"],
 ])("names the page %s if it cannot be written", async (page, reason) => {
   const { code, stderr } = await status("--html", page);
-  expect([code, stderr]).toEqual([1, expect.stringContaining(`fleet: ${page}: ${reason}\n`)]);
+  expect([code, stderr]).toEqual([2, expect.stringContaining(`cannot write ${page}: ${reason}\n`)]);
 });
 
 it("fleet logs asks every deployed host if none is named", async () => {
@@ -112,6 +112,7 @@ describe("its argument", () => {
     [["w11"], /"w11" is not a file, and not a host of .*\n.*"w1"/],
     [["gone.yaml"], /cannot read gone.yaml/],
     [["w1", "--html", "page.html"], /--html shows the whole fleet/],
+    [["--history", "--html", "page.html"], /--html shows the present/],
   ])("refuses %j with exit code 2", async (args, message) => {
     const { code, stdout, stderr } = await status(...args);
     expect([code, stdout, stderr]).toEqual([2, "", expect.stringMatching(message)]);

@@ -34,9 +34,11 @@ describe("the status page", () => {
   it("counts its list of problems, and has the three most urgent steps above the cards", () => {
     const top = page.slice(0, page.indexOf('<div class="cards">'));
     const [problems = "", steps = ""] = top.split('<section class="next">');
-    expect(top).toContain(">5 of 7 nodes healthy, 4 problems</h1>");
+    expect(top).toContain(">4 problems need attention. 5 of 7 hosts are healthy");
     expect(problems.match(/<li>/g)).toHaveLength(4);
-    expect(steps.match(/(?<=<li>.*?<pre><code>)npx fleet (logs|ssh)[^<]*/g)).toHaveLength(3);
+    expect(
+      steps.match(/(?<=<li>.*?<pre tabindex="0"><code>)npx fleet (logs|ssh)[^<]*/g),
+    ).toHaveLength(3);
     expect(steps).toContain("1 less urgent step is not shown");
   });
 

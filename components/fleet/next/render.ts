@@ -76,7 +76,7 @@ export const asHtml: StepFormat = (steps, more) => [
   ...steps.map((actions) => {
     const parts = actions.map(
       ({ advice, command }) =>
-        `<p>${escapeHtml(advice)}</p>${command ? `<pre><code>${escapeHtml(command)}</code></pre>` : ""}`,
+        `<p>${escapeHtml(advice)}</p>${command ? `<pre tabindex="0"><code>${escapeHtml(command)}</code></pre>` : ""}`,
     );
     return `<li>${parts.join("")}</li>`;
   }),

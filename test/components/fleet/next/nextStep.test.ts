@@ -103,7 +103,7 @@ describe("the block Next", () => {
       "**Next:**\n\n1. `See @all Next: <i>:`\n\n   ```bash\n   <b>\n   ```",
     );
     expect(renderNext(steps, asHtml)[1]).toBe(
-      "<li><p>See @all Next: &#60;i&#62;:</p><pre><code>&#60;b&#62;</code></pre></li>",
+      '<li><p>See @all Next: &#60;i&#62;:</p><pre tabindex="0"><code>&#60;b&#62;</code></pre></li>',
     );
   });
 });
