@@ -127,7 +127,7 @@ const rules = {
   },
   "secret-in-file": {
     severity: "warning",
-    rule: "The file has no secrets: it is in a repository, and every host gets a copy.",
+    rule: "The file has no secrets, because it is in a repository.",
   },
   "venv-activate": {
     severity: "warning",
