@@ -56,7 +56,7 @@ function providerCommand(name: ProviderName): Command {
     .addOption(
       new Option(
         "--unlisted <what>",
-        "hosts that the list does not have: mark them as terminated, or keep them as they are (default: mark, if the list has others of the file and covers their region or project; an incomplete list marks none)",
+        "hosts that the list does not have: mark them as terminated, or keep them as they are (default: mark, if the list has others of the file and is known to cover their region, project or workspace; an incomplete list marks none)",
       ).choices(["mark", "keep"]),
     )
     .option("--json", "print JSON (docs/reference/json.md)")
@@ -64,7 +64,7 @@ function providerCommand(name: ProviderName): Command {
       "after",
       notes(
         "Follows moved SSH addresses, marks hosts whose machine is stopped or gone with a dated note, adds new ones, and records hourly prices where the list has them. Nothing is deleted or uninstalled. Several pages or regions may follow each other.",
-        "With p2p:onboarding: automatic, which fleet init writes, or with --yes, --enable switches new hosts on as fleet enable does, and --write then offers to pin the keys that the provider's enabled hosts lack. Without a terminal, or with --json, only --yes records them.",
+        "With p2p:onboarding: automatic, which is the default, or with --yes, --enable switches new hosts on as fleet enable does, and --write then offers to pin the keys that the provider's enabled hosts lack. Without a terminal, or with --json, only --yes records them.",
         "A host is marked as gone only if the list is provably complete. Do not filter the list, or add --unlisted keep.",
         ...(api
           ? [`Without --from the provider's API is asked, with the key in ${api.variable}.`]

@@ -1,7 +1,7 @@
 /** Renders the result of comparing the inventory with a provider's list, as text and as JSON. Pure. */
 
 import { hostList } from "../../components/shared/hostList";
-import { type ProviderName, PROVIDERS, SCOPE_KEY } from "../../hosts/providers";
+import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { renderHosts } from "../yamlEdit/newHosts";
 import { type InstanceDecision } from "./decideInstances";
 import { type InstanceList } from "./readList";
@@ -110,7 +110,7 @@ function unlistedLine(
   if (!isComplete) return `not on these pages, and left unchanged: ${names}`;
   const { scope } = PROVIDERS[provider].list;
   const advice = scope
-    ? `The list may not cover their ${scope} (${SCOPE_KEY}); if it does, --unlisted mark marks them`
+    ? `The list may not cover their ${scope}; if it does, --unlisted mark marks them`
     : "If it is the list of their account, --unlisted mark marks them";
   return `not in the list, and left unchanged: ${names}. ${advice}`;
 }

@@ -26,7 +26,8 @@ export const hetzner = {
       number: ["meta.pagination.page"],
       total: ["meta.pagination.total_entries"],
     },
-    scope: null,
+    // A token sees one project, and the list does not name it.
+    scope: "project",
     read(item) {
       const network = textAt(item, "public_net", "ipv6", "ip");
       const endpoints = [

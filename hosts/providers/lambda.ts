@@ -26,7 +26,8 @@ export const lambda = {
       'curl -fsS -H "Authorization: Bearer $LAMBDA_API_KEY" https://cloud.lambda.ai/api/v1/instances',
     itemsOf: (page) => itemsBelow(page, "data"),
     paging: { next: ["page_token"] },
-    scope: null,
+    // A key may see only one workspace, and the list does not name it.
+    scope: "workspace",
     read(item) {
       const ip = textAt(item, "ip");
       const word = textAt(item, "status");

@@ -66,8 +66,8 @@ export interface ListFormat {
   readonly paging: PagingKeys;
   /** Keys of the lists that an account has, if each kind of machine has its own. */
   readonly kinds?: readonly string[];
-  /** What one list covers, if that is less than an account. `read` then has to return each machine's scope. */
-  readonly scope: "region" | "project" | null;
+  /** What one list covers, if that is less than an account. Unless `read` returns each machine's scope, no list is known to cover a missing host. */
+  readonly scope: "region" | "project" | "workspace" | null;
   readonly read: (item: unknown) => Instance;
 }
 

@@ -34,10 +34,11 @@ describe.each(Object.keys(PROVIDERS) as ProviderName[])("120 machines of %s", (p
 
   it("prove that another one is gone if they are on one page, or the pages have a total", async () => {
     const file = inventory(provider, [1, 121]);
-    const whole = await syncAndWrite(provider, file, pagesOf(provider, range(120), 120));
+    const vouched = ["hetzner", "lambda"].includes(provider) ? { unlisted: "mark" as const } : {};
+    const whole = await syncAndWrite(provider, file, pagesOf(provider, range(120), 120), vouched);
     expect(whole).toMatchObject({ code: 0, gone: 1 });
     const hasTotal = JSON.stringify(pages[0]).includes('"total');
-    expect(await syncAndWrite(provider, file, pages)).toMatchObject(
+    expect(await syncAndWrite(provider, file, pages, vouched)).toMatchObject(
       hasTotal ? { code: 0, gone: 1 } : { code: 1, gone: 0 },
     );
   });
@@ -72,6 +73,16 @@ describe.each(Object.keys(PROVIDERS) as ProviderName[])("120 machines of %s", (p
     expect(read(provider, lists)).toMatchObject({ isComplete: true, instances: { length: 123 } });
   });
 });
+
+it.each(["hetzner", "lambda"] as const)(
+  "marks no host that may be in another project of %s",
+  async (provider) => {
+    const file = inventory(provider, [1, 2]);
+    const { code, gone, output } = await syncAndWrite(provider, file, pagesOf(provider, [1]));
+    expect([code, gone]).toEqual([1, 0]);
+    expect(output).toMatch(/may not cover their (project|workspace); if it does, --unlisted mark/);
+  },
+);
 
 it("exits with 1 for a cut list although it has every host of the file", async () => {
   const [first] = pagesOf("vast", range(30));
@@ -174,7 +185,7 @@ describe("a running machine without an address", () => {
     const file = `${inventory("lambda", [1])}  lambda-203-0-113-2:\n    ssh_host: 203.0.113.2\n`;
     const sync = (status: string) => {
       const data = [machine("lambda", 1), { id: "b".repeat(32), status }];
-      return syncAndWrite("lambda", file, [{ data }]);
+      return syncAndWrite("lambda", file, [{ data }], { unlisted: "mark" });
     };
     expect(await sync("active")).toMatchObject({ code: 1, text: file });
     expect(await sync("booting")).toMatchObject({ text: file });

@@ -170,7 +170,10 @@ describe("fleet sync with a provider's list", () => {
       status: "active",
     }));
     const list = readInstances("lambda", JSON.stringify({ data }), "list");
-    const { changes, added } = decideInstances("lambda", inventory, list, OPTIONS);
+    const { changes, added } = decideInstances("lambda", inventory, list, {
+      ...OPTIONS,
+      unlisted: "mark",
+    });
     expect(changes.map(({ host, reason }) => [host, reason])).toEqual([
       ["lambda-198-51-100-7", "Lambda does not list it any more"],
     ]);
