@@ -7,8 +7,13 @@
  */
 
 import { type TailnetState } from "../../fleet/state/tailnet";
-import { type PolicyDecision } from "./decidePolicy";
-import { readLeniently } from "./hujson";
+import { TailnetPolicy } from "./access/policy";
+import { type Peer, tagPeer } from "./access/selectors";
+import { LIVE, type PolicyDecision } from "./decidePolicy";
+import { failingTests } from "./evaluate";
+import { PolicyTextError, readLeniently } from "./hujson";
+import { type OwnedPolicy } from "./mergePolicy";
+import { SSH_PORT } from "./policy";
 import { type TailnetSurvey } from "./survey";
 
 /** Describes the resources that the last finished run had at the API. Deleting or changing them needs credentials. */
@@ -48,6 +53,33 @@ export function whyNoKey(
   if (decision?.kind === "held") return decision.why;
   return `the tailnet's policy names no owner for ${missing.join(", ")}`;
 }
+
+/**
+ * Returns why no device with these tags may join: the policy is held, and the present one does not confine it.
+ * @param part has the fleet's tests, which say what its devices must not reach
+ */
+export function whyUnconfined(
+  tags: readonly string[],
+  survey: TailnetSurvey,
+  decision: Extract<PolicyDecision, { kind: "held" }>,
+  part: OwnedPolicy,
+): string | undefined {
+  if ("why" in survey.policy) return undefined;
+  const live = survey.policy.value;
+  const tests = part.tests.flatMap(({ value: { src, proto, deny } }) =>
+    tags.includes(String(src)) ? { src, proto, deny } : [],
+  );
+  try {
+    const policy = new TailnetPolicy(live, LIVE);
+    const reachesPeople = (tag: string) => policy.toPort(tagPeer(tag), PERSON, SSH_PORT).length > 0;
+    if (!tags.some(reachesPeople) && failingTests(live, tests, LIVE).length === 0) return undefined;
+  } catch (error) {
+    if (!(error instanceof PolicyTextError)) throw error;
+  }
+  return `it would reach other devices' SSH, because ${decision.why}`;
+}
+
+const PERSON: Peer = { name: "a person", tags: [], addresses: [] };
 
 function tagOwners(policy: string): Readonly<Record<string, unknown>> {
   const { tagOwners: owners } = readLeniently(policy);

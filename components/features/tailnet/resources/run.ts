@@ -26,11 +26,11 @@ import {
 import { type PolicyDecision } from "../decidePolicy";
 import { fleetsIn } from "../otherFleets";
 import { joinSpec, tailnetPart } from "../part";
-import { whyNoKey } from "../plannedKeys";
+import { whyNoKey, whyUnconfined } from "../plannedKeys";
 import { isJoining, waitingFor } from "../run/joins";
 import { nodeKeyNotices } from "../run/nodeKeys";
 import { unreadNotices } from "../run/notices";
-import { policyDecision, type TailnetContext } from "../run/policy";
+import { policyDecision, type TailnetContext, wantedFleetPolicy } from "../run/policy";
 import { TeamDevices } from "../run/teamDevices";
 import { type TailnetSurvey, surveyTailnet } from "../survey";
 import { deployedHosts } from "../tags";
@@ -150,7 +150,7 @@ export class TailnetRun {
 
   private classKeys(): WantedKey[] {
     const canCreateKey = (tags: readonly string[]): boolean =>
-      this.api !== null && this.whyNoKey(tags) === undefined;
+      this.api !== null && (this.whyNoKey(tags) ?? this.whyUnconfined(tags)) === undefined;
     return wantedKeys(this.context, this.survey, canCreateKey, this.revocation.isDue);
   }
 
@@ -231,10 +231,20 @@ export class TailnetRun {
     return whyNoKey(tags, this.survey, this.decision, manage);
   }
 
-  /** Postpones a join whose key cannot be created, with the reason. */
+  private whyUnconfined(tags: readonly string[]): string | undefined {
+    if (this.decision?.kind !== "held") return undefined;
+    return whyUnconfined(tags, this.survey, this.decision, wantedFleetPolicy(this.context));
+  }
+
+  /** Postpones a join whose key cannot be created, or whose device the policy would not confine. */
   private postponeIfNoKey(task: Task): Task {
-    if (!isJoining(task) || this.context.config.tailnetAuthKey) return task;
-    const why = this.whyNoKey(task.join.spec.tags);
+    if (!isJoining(task)) return task;
+    const { tags } = task.join.spec;
+    // A server that has only been logged out gets back what it had.
+    const isReturning = this.start.previous.devices[task.name] && task.facts?.container === false;
+    const why =
+      (this.context.config.tailnetAuthKey ? undefined : this.whyNoKey(tags)) ??
+      (isReturning ? undefined : this.whyUnconfined(tags));
     return why === undefined ? task : waitingFor(task, why);
   }
 
