@@ -117,7 +117,7 @@ async function declarationOf(
       ...Object.fromEntries(keptTunnels),
       ...tunnelObjects(start),
     },
-    peers: outputs.peers,
+    peerList: outputs,
     outputs: {
       ...outputs,
       identity,

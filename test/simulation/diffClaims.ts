@@ -82,7 +82,7 @@ function claimsOf(
     [/^firewall/, () => each("firewall")],
     [/^commit:/, () => each("RINGRIFT_BUILD_VERSION")],
     [/^([A-Z_\d]+|unit|program \w+):/, () => each(name)],
-    [/^output peers/, () => ["peers"]],
+    [/^peer list/, () => ["peers"]],
     [/^voters:/, () => ["voters"]],
     [/^policy rule/, () => ["policy"]],
     [/tunnel.*: (created|deleted)/, () => [`DNS ${/DNS name ([^;]+)/.exec(lines.join())?.[1]}`]],

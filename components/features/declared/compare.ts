@@ -19,7 +19,7 @@ import { editsBetween } from "../../fleet/plan/edits";
 import { mergeEntries } from "../../fleet/plan/entries";
 import { installationChanges } from "../../fleet/plan/installation";
 import { loopbacksOf, numbersOf } from "../../fleet/plan/loopbacks";
-import { roleChanges, roleOf, type Roles } from "../../fleet/plan/roles";
+import { peerListChange, roleChanges, roleOf, type Roles } from "../../fleet/plan/roles";
 import { entries } from "./entries";
 import { hostDiff } from "./hostDiff";
 import { DEVICE_DELETED, idleHosts, mayBeInstalled } from "./idleHosts";
@@ -50,6 +50,7 @@ export function comparePlans(before: Declaration | undefined, after: Declaration
   const ofQuorum = propertyChanges(before ? quorumOf(before) : {}, quorumOf(after)).map((change) =>
     detailIf(change.name !== CANNOT_VOTE && roles.voters !== undefined, change),
   );
+  const ofPeers = before && peerListChange(before.peerList, after.peerList);
   const ofKeys = (before ? inventoryEntries(before, after, leaving) : []).map((entry) =>
     entry.name === "p2p_voters" && roles.voters ? { ...entry, isDetail: true as const } : entry,
   );
@@ -57,7 +58,7 @@ export function comparePlans(before: Declaration | undefined, after: Declaration
     hosts: [...after.hosts.keys()],
     leaving,
     entries: mergeEntries([
-      ...entries("members", undefined, [roles.leader, roles.voters, ...ofQuorum]),
+      ...entries("members", undefined, [roles.leader, roles.voters, ofPeers, ...ofQuorum]),
       ...(idle?.entries ?? []),
       ...ofHosts,
       ...ofKeys,
@@ -76,10 +77,9 @@ const rolesOf = ({ plan }: Declaration): Roles => ({
   voters: plan.voters.declared,
 });
 
-const quorumOf = ({ plan: { voters }, peers }: Declaration): Properties => ({
+const quorumOf = ({ plan: { voters } }: Declaration): Properties => ({
   [CANNOT_VOTE]: voters.rejected.map(({ node }) => node),
   quorum: String(voters.quorum),
-  "output peers": peers,
 });
 
 function hostEntries(

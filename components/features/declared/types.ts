@@ -2,6 +2,7 @@
 
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { type PeerList } from "../../fleet/plan/roles";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { type LastInputs } from "../../fleet/state/inputs";
 import { type JoinSpec } from "../../host/join";
@@ -65,7 +66,7 @@ export interface Declaration {
   /** This is false in a shard that leaves the policy and the keys to the stack with the voters. */
   readonly hasVoters: boolean;
   readonly objects: DeclaredObjects;
-  readonly peers: readonly string[];
+  readonly peerList: PeerList;
   /** The outputs that a stack would have after converging to this commit. */
   readonly outputs: Readonly<Record<string, unknown>>;
 }

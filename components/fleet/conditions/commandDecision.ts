@@ -97,7 +97,7 @@ const MAX_DETAIL_LENGTH = 2000;
 const MAX_STORED_LENGTH = 200;
 
 /**
- * Words the drift as a preview shows it, such as `service: "running → failed: …"`, with as many edited lines as fit.
+ * Words the drift as a preview shows it, such as `service: "failed: … → running"`, with as many edited lines as fit.
  * @param isStored true for the input of an `up`, which also has what is wanted, so that a missing thing is only called
  * `absent`
  */
@@ -118,7 +118,7 @@ export function describeDrift(
       ({ what }) => what,
       ([{ what }], faults) => {
         const [first = "", ...rest] = faults.flatMap(({ want, is, detail }) => [
-          isStored && is === "absent" ? is : `${want} → ${is}`,
+          isStored && is === "absent" ? is : `${is} → ${want}`,
           ...(detail === undefined ? [] : fitting(detail)),
         ]);
         return [what, rest.length === 0 ? first : [first, ...rest]];

@@ -11,7 +11,7 @@ import { detailIf, type Explains, EXPLAINS_NOTHING, explainerFor, type Named } f
 import { type InputEdit, editsBetween, encryptedSettings, inputsOf } from "./edits";
 import { sectionOf } from "./hostChanges";
 import { type HostReading } from "./hostValues";
-import { roleChanges, roleOf, type Roles } from "./roles";
+import { peerListChange, roleChanges, roleOf, type Roles } from "./roles";
 
 export interface Naming {
   readonly named: Named;
@@ -52,9 +52,12 @@ export function nameChanges(
     encrypted: encryptedSettings(last ?? now, now),
   };
   const successor = tasks.find(({ name }) => name === plan.coordinator);
+  const { peers, p2pDiscovery } = readState(config.scope.lastOutputs, "peers", "p2pDiscovery");
+  const ofPeers = peers && p2pDiscovery && peerListChange({ peers, p2pDiscovery }, outputs);
   const members = [
     ...ofFleet(roles.leader, !successor || restarts(successor)),
     ...ofFleet(roles.voters, isSameList(outputs.voters, wanted.voters)),
+    ...ofFleet(ofPeers, true),
     ...joining.flatMap((name): PlanEntry[] => {
       const host = plan.hosts.get(name);
       if (host?.action !== "deploy") return [];

@@ -1,7 +1,8 @@
-/** Says in words who joins, who votes and who leads. Pure. */
+/** Says in words who joins, who votes, who leads, and who is in the peer list. Pure. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Change } from "../common/planTypes";
+import { type PlainOutputs } from "../state/outputs";
 
 export interface Roles {
   readonly voters: readonly string[];
@@ -41,6 +42,34 @@ export function roleChanges(before: Roles, after: Roles): RoleChanges {
     movedLeaders: old === now ? [] : [old, now].flatMap((name) => name ?? []),
     movedVoters: [...gone, ...added],
   };
+}
+
+export type PeerList = Pick<PlainOutputs, "peers" | "p2pDiscovery">;
+
+/** Says how the output `peers` changes, with hosts' names in place of their addresses. */
+export function peerListChange(before: PeerList, after: PeerList): Change | undefined {
+  const only = (list: PeerList, other: PeerList): string[] =>
+    list.peers.filter((peer) => !other.peers.includes(peer)).map((peer) => hostAt(peer, list));
+  const [gone, added] = [only(before, after), only(after, before)];
+  const changes = [
+    ...gone.filter((name) => !added.includes(name)).map((name) => `-${name}`),
+    ...added.filter((name) => !gone.includes(name)).map((name) => `+${name}`),
+  ];
+  const moved = added.filter((name) => gone.includes(name));
+  const text = [changes.join(" "), moved.length > 0 && `a new address for ${moved.join(", ")}`]
+    .filter(Boolean)
+    .join("; ");
+  return text ? { name: "peer list", text } : undefined;
+}
+
+/** Returns the name of the host that has this entry of the list, or else the entry. */
+function hostAt(peer: string, { p2pDiscovery }: PeerList): string {
+  const isAt = (address: string | null): boolean =>
+    address !== null && [address, `[${address}]`].some((one) => `${peer}:`.startsWith(`${one}:`));
+  const found = Object.entries(p2pDiscovery.nodes).find(([, node]) =>
+    [node.loopback, node.tailscale_ip, node.p2p_url, node.direct].some(isAt),
+  );
+  return found?.[0] ?? peer;
 }
 
 function leaderSentence(old: string | null, now: string | null): string {

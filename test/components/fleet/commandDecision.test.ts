@@ -81,11 +81,11 @@ describe("the drift that a preview shows", () => {
     const unread = { what, want: "read", is: "changed since systemd has read it" };
     expect(describeDrift([edited, unread, { what: "firewall", want: "on", is: "off" }])).toEqual({
       "service file": [
-        "present → edited",
+        "edited → present",
         "-# by hand",
-        "read → changed since systemd has read it",
+        "changed since systemd has read it → read",
       ],
-      firewall: "on → off",
+      firewall: "off → on",
     });
   });
 
@@ -94,9 +94,9 @@ describe("the drift that a preview shows", () => {
     const detail = edited.detail + `+${"x".repeat(199)}`;
     const missing = { what: "tailscale", want: "1.102.2", is: "absent" };
     expect(describeDrift([{ ...edited, detail }, missing], true)).toEqual({
-      "service file": ["present → edited", "-by hand", "… 1 more lines"],
+      "service file": ["edited → present", "-by hand", "… 1 more lines"],
       tailscale: "absent",
     });
-    expect(describeDrift([missing])).toEqual({ tailscale: "1.102.2 → absent" });
+    expect(describeDrift([missing])).toEqual({ tailscale: "absent → 1.102.2" });
   });
 });

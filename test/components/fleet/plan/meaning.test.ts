@@ -52,10 +52,11 @@ describe("a replaced voter on four hosts with a tailnet and tunnels", () => {
   });
   afterAll(() => world.close());
 
-  it("takes at most 27 lines, and names both hosts in the first three", async () => {
+  it("takes at most 28 lines, and names both hosts in the first three", async () => {
     const screen = screensOf(await preview()).terminal;
-    expect(linesOf(screen).length > 27 && screen).toBe(false);
+    expect(linesOf(screen).length > 28 && screen).toBe(false);
     expect(linesOf(screen).slice(0, 3)).toContain("  h4 replaces h3 as a voter");
+    expect(screen).toContain("  peer list: -h3 +h4\n");
     expect(screen).toContain("Restarts:\n  h1, h2, h3, h4: restart the daemon\n");
     expect(screen).not.toMatch(/127\.|Cannot be undone|\.json/);
     // Voters guard the training loop's port, so it opens on h3 and closes on h4.

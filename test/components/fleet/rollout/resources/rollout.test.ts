@@ -144,7 +144,7 @@ describe("rollOut", () => {
     const command = registered.find(({ name }) => name === "w1-activate");
     expect(stdinOf(registered, "w1-activate")).toEqual({
       ...spec("w1"),
-      drift: { "2026-01-01T00:00:00.000Z": { service: "running → failed: no psutil" } },
+      drift: { "2026-01-01T00:00:00.000Z": { service: "failed: no psutil → running" } },
     });
     expect(isSecret(command?.inputs["connection"])).toBe(true);
     expect(unwrapSecret(command?.inputs["connection"])).toEqual({
