@@ -7,6 +7,7 @@
 import { withShownInputs } from "../../components/features/confirmation/shownInputs";
 import { splitPatterns } from "../../components/fleet/common/limit";
 import { DETAILS_VARIABLE } from "../../components/fleet/common/recapFile";
+import { withNamedRef } from "../../components/fleet/deploys/namedCommit";
 import { canAsk, confirm } from "../common/confirm";
 import { type ForOptions } from "../common/forOption";
 import { applyLimit, type LimitOptions } from "../common/limitOption";
@@ -63,11 +64,13 @@ export async function deployWithResult(
   if (stack === undefined)
     throw new UsageError("no stack is chosen", "run this in your project's folder, with --stack");
   const limit = await chooseLimit(stack, options);
-  const first = await attempt({ ref, stack }, { ...options, limit });
+  const first = await withNamedRef(ref, () => attempt({ ref, stack }, { ...options, limit }));
   if (!first.stillBusy || !options.waitForCanary) return first;
   tell("\nNo free host could try it. Planning again, with a wait for a busy one.");
   const { commit, hosts, pinned } = first.stillBusy;
-  const second = await attempt({ ref: commit, stack, busy: hosts, pinned }, { ...options, limit });
+  const second = await withNamedRef(ref, () =>
+    attempt({ ref: commit, stack, busy: hosts, pinned }, { ...options, limit }),
+  );
   // Without a second run, what the first one has left open is still to do.
   const steps = [...(second.steps ?? []), ...(second.updated ? [] : (first.steps ?? []))];
   return { ...second, steps };

@@ -114,7 +114,7 @@ export function afterMacRollback(
   if (pinned !== undefined && pinStateOf(pinned, deploys) === "new")
     return [keepNewPin(pinned, scope)];
   if (pinned !== commit) {
-    const advice = `The next up would undo the rollback. To pin ${shortCommit(commit)} again, and apply it`;
+    const advice = `Runs hold the hosts while the withdrawn commit is pinned. To pin ${shortCommit(commit)} again, and apply it`;
     const command = commandLine({ ...scope, deployId: last.id }, "deploy", commit);
     return [
       { ...change(advice + endedTrials(deploys, pinned), command, "code"), isAlwaysShown: true },
@@ -133,7 +133,7 @@ export function afterMacRollback(
           "code",
         )
       : change(`To renew the folder of ${name} in the stack${resumes}`, up, "later");
-  const push = `Pull, make sure that the stack's file still pins ${shortCommit(commit)}, and push it, if you have not yet. Otherwise an up from another checkout undoes the rollback`;
+  const push = `Pull, make sure that the stack's file still pins ${shortCommit(commit)}, and push it, if you have not yet. Otherwise an up from another checkout holds every host`;
   return [
     { ...run, ...always },
     { ...byHand(push, undefined, "code"), isAlwaysShown: true },

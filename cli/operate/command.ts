@@ -66,7 +66,7 @@ export function rollbackCommand(): Command {
       "after",
       notes(
         "Hosts that still have the earlier release return at once; the others need a run, which a terminal offers. With p2p:busyWorkers: drain, a worker that trains goes back after its job. A deploy that only workers have is taken back only there. Repeating the command finishes the same rollback. To go back to a given commit, use fleet deploy COMMIT.",
-        "The next `up` undoes the rollback, unless the stack's settings agree with it. On a terminal, the command offers to put the old commit back into the stack's file; --yes alone edits nothing.",
+        "Runs hold what was rolled back until the stack's settings agree, except on a worker that you have named. On a terminal, the command offers to put the old commit back into the stack's file; --yes alone edits nothing.",
         WAVES,
         EXIT_CODES,
         "Example: fleet rollback --stack prod",

@@ -39,7 +39,7 @@ const pinCommand = (commit: string, stack: string | undefined): string =>
 /** Returns the step after which every checkout pins the commit to which hosts have gone back. */
 function pinStep(target: string, { stack, commit, writtenTo, keptDeploy }: StackPin): NextStep {
   const [pin, command] = [shortCommit(target), pinCommand(target, stack)];
-  const undoes = "an up from another checkout undoes the rollback";
+  const undoes = "an up from another checkout holds every host";
   const settings = "If that deploy has changed settings too, revert them";
   if (writtenTo !== undefined) {
     const advice = `Commit and push ${writtenTo}, which pins ${pin} again. Until then, ${undoes}. ${settings}`;
@@ -56,7 +56,7 @@ function pinStep(target: string, { stack, commit, writtenTo, keptDeploy }: Stack
   const advice =
     commit === target
       ? `This checkout pins ${pin}, but may be out of date. Pull. If the stack's file then has the withdrawn commit, put ${pin} back, and push that, or ${undoes}`
-      : `The next up would undo the rollback. ${settings}. Pin ${pin} again, and then commit and push the stack's file`;
+      : `Runs hold the hosts while the withdrawn commit is pinned. ${settings}. Pin ${pin} again, and then commit and push the stack's file`;
   return { advice, command, ...BY_HAND };
 }
 
@@ -75,7 +75,7 @@ export function adviceOnSettings(moves: ReadonlyMap<string, ReleaseMove>, pin: S
   return {
     steps: [
       ...edits.map((edit) => ({
-        advice: `${edit}, or the next up undoes the rollback`,
+        advice: `${edit}, so that the next up keeps the rollback`,
         ...BY_HAND,
       })),
       ...(target !== undefined && isAboutPin ? [pinStep(target, pin)] : []),

@@ -27,6 +27,7 @@ import { pathsFeature } from "../features/paths/feature";
 import { firewallFeature } from "../features/paths/firewall/feature";
 import { relayFeature } from "../features/relay/feature";
 import { releaseChecksFeature } from "../features/releaseChecks/feature";
+import { withdrawnFeature } from "../features/releaseChecks/withdrawn";
 import { rentalsFeature } from "../features/rentals/feature";
 import { repairEndFeature, repairFeature } from "../features/repair/feature";
 import { selfManagedFeature } from "../features/selfManaged/feature";
@@ -55,6 +56,7 @@ export const FEATURES: readonly Feature[] = [
   watchdogFeature,
   observerFeature,
   leaderFeature,
+  withdrawnFeature,
   // `recap.next` has one step, and the way back from a bad release is more urgent than a takeover's.
   releaseChecksFeature,
   staleKeysFeature,

@@ -114,7 +114,7 @@ onLab(`bad releases, seed ${seed}`, () => {
     });
     await expectAllOn(previous);
     const { stdout, stderr } = await fleet.pulumi("preview");
-    expect((stdout + stderr).replace(/[\s│]+/g, " ")).toContain("up would undo the rollback");
+    expect((stdout + stderr).replace(/[\s│]+/g, " ")).toContain("a rollback has withdrawn commit");
   });
 
   it("is green on the former commit, without a restart", async () => {

@@ -19,10 +19,11 @@ import { type Features, type RunStart } from "../run/hooks";
 import { RolloutGuard } from "../run/rolloutGuard";
 import { deployOf, type RunDeploy } from "../run/runDeploy";
 import { type Task } from "../run/task";
+import { hostReportsOf } from "../run/taskReports";
 import { VerdictTracker } from "../run/verdictTracker";
 import { operatorName } from "../settings/operator";
 import { isUnattended } from "../settings/unattended";
-import { HostReports } from "../voters/hostReports";
+import { type HostReports } from "../voters/hostReports";
 import { endOfRun, type FleetEnd } from "./endOfRun";
 import { guardedRollout } from "./guardedRollout";
 import { type ProbedFleet, type Work } from "./makeTasks";
@@ -56,16 +57,6 @@ export async function runRollout(
     return endOfRun(start, tasks, results, missing, features.members);
   });
   return { ...end, codeVerdicts, runDeploy, rolloutGuard };
-}
-
-/** Collects the facts of the hosts that have a release of this fleet. What another fleet has recorded does not count. */
-function hostReportsOf({ plan, shardPlan }: RunStart, tasks: readonly Task[]): HostReports {
-  const installed = tasks.flatMap(({ name, facts }) =>
-    facts?.release.good && (facts.fleetId ?? plan.fleetId) === plan.fleetId
-      ? [[name, facts] as const]
-      : [],
-  );
-  return new HostReports(shardPlan, new Map(installed));
 }
 
 /** Returns the deploy that the run belongs to. */

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { type OperationReport } from "../../../../cli/control/results";
 import { rollback } from "../../../../cli/operate/rollback";
 import { type Recap } from "../../../../components/fleet/report/report";
+import { withNamedRef } from "../../../../components/fleet/deploys/namedCommit";
 import { renderText } from "../../../../components/fleet/report/text";
 import { type ActivatePresent } from "../../../../components/host/spec";
 import { sshConnector } from "../../../../components/host/sshConnector";
@@ -19,6 +20,8 @@ export type Quality = "good" | "crashing" | "idle";
 export interface Up {
   readonly limit?: string;
   readonly skipsChecks?: boolean;
+  /** Without this, the operator has typed the pinned commit as for `fleet deploy`, which ships withdrawn code too. */
+  readonly isUnnamed?: boolean;
   /** The run is killed after this many activations, and so saves no outputs. */
   readonly killedAfter?: number;
 }
@@ -110,7 +113,12 @@ export class ReleasingFleet extends SimulatedStack {
     return super.settingTexts();
   }
 
-  async deploy({ limit, skipsChecks, killedAfter = Infinity }: Up = {}): Promise<UpResult> {
+  async deploy({
+    limit,
+    skipsChecks,
+    isUnnamed,
+    killedAfter = Infinity,
+  }: Up = {}): Promise<UpResult> {
     const { hosts, outputs } = this;
     const runPhase = hosts.runPhase.bind(hosts);
     const activations: Activation[] = [];
@@ -126,10 +134,12 @@ export class ReleasingFleet extends SimulatedStack {
       activations.push({ host, from, isSoaked: Boolean(soakSeconds), outcome, error });
       return result;
     };
-    const { recap } = await this.up({
-      ...(limit && { P2P_LIMIT: limit }),
-      ...(skipsChecks && { P2P_SKIP_CHECKS: "true" }),
-    }).finally(() => (hosts.runPhase = runPhase));
+    const up = () =>
+      this.up({
+        ...(limit && { P2P_LIMIT: limit }),
+        ...(skipsChecks && { P2P_SKIP_CHECKS: "true" }),
+      }).finally(() => (hosts.runPhase = runPhase));
+    const { recap } = await (isUnnamed ? up() : withNamedRef(this.pinned, up));
     if (begun < killedAfter) return { activations, recap, lines: [renderText(recap, 1000)] };
     this.outputs = outputs;
     return { activations, lines: [] };

@@ -5,6 +5,7 @@ import {
   previewedState,
   withShownInputs,
 } from "../../../../components/features/confirmation/shownInputs";
+import { withNamedRef } from "../../../../components/fleet/deploys/namedCommit";
 import { withoutWaiting } from "../../stack";
 import { ReleasingFleet, type Up } from "./fleet";
 import { expectSoundSequence } from "./walk";
@@ -329,7 +330,7 @@ describe("a fleet", () => {
     });
     await expect(fleet.up(approval)).rejects.toThrow("fleet rollback");
     expect(fleet.hostsOn(commit)).toEqual([]);
-    await withShownInputs(() => fleet.preview().then(() => fleet.up()));
+    await withNamedRef(commit, () => withShownInputs(() => fleet.preview().then(() => fleet.up())));
     expect(lacking()).toEqual([]);
   });
 });

@@ -113,7 +113,7 @@ export class Project {
     if (fleet.jobs.length > 0) fleet.wait(0.25);
     if (verb === "preview") return fleet.preview().then(() => 0);
     process.stdout.write(`${RUN_BEGINS}\n`);
-    const { activations, recap } = await fleet.deploy();
+    const { activations, recap } = await fleet.deploy({ isUnnamed: true });
     this.runs.push({ asked, activations });
     this.outputs = await new Promise((resolve) => pulumi.output(fleet.outputs).apply(resolve));
     return recap?.light === "red" ? 1 : 0;
