@@ -1,6 +1,6 @@
 /** Finds entries that look like hosts, but are ignored because they are not directly below `hosts`. */
 
-import { type Path, quote, type Report } from "./finding";
+import { type Finding, formatPath, type Path, quote, type Report } from "./finding";
 import { isMapping, type PlainMapping } from "./mapping";
 
 const ADDRESS_KEYS = ["ssh_host", "tailscale_ip"];
@@ -27,6 +27,14 @@ export function misplacedHostReports(root: PlainMapping, hosts: PlainMapping): R
       return [...(isMisplaced ? [reportOf(name, path)] : []), ...search(body, path)];
     });
   return search(root, []);
+}
+
+/** Returns the findings which say that this host's entry is in the wrong place. */
+export function findingsOfMisplaced(name: string, findings: readonly Finding[]): Finding[] {
+  const [alone, nested] = [formatPath([name]), formatPath(["a", name]).slice(1)];
+  return findings.filter(
+    ({ code, path }) => code === "misplaced-host" && (path === alone || path.endsWith(nested)),
+  );
 }
 
 function reportOf(name: string, path: Path): Report {

@@ -8,11 +8,10 @@ import { HOST_SCHEMA, type HostEntryKey, type HostValues } from "./schema";
 import { didYouMean, type FindNear } from "./suggestions";
 
 /**
- * These keys decide whether a host is deployed (see `skipKindOf`), so misspelling one can be an error. `p2p_managed` is
- * left out, because an inventory may use `managed` for a purpose of its own.
+ * These keys decide whether a host is deployed (see `skipKindOf`), so misspelling one can be an error.
  */
 const ACTION_KEYS: ReadonlySet<string> = new Set<HostEntryKey>([
-  ...(["status", "p2p_enabled", "role", "ringrift_path", "ssh_host"] as const),
+  ...(["status", "p2p_enabled", "role", "ringrift_path", "ssh_host", "p2p_managed"] as const),
 ]);
 
 /** Maps the names used in Ansible, ssh_config and spreadsheets to our keys. */
@@ -77,8 +76,11 @@ export function unknownHostKeyReports(
         : undefined;
       const intendedKey =
         synonym !== undefined && !Object.hasOwn(values, synonym) ? synonym : findNear(key);
+      // An inventory may use `managed` for a purpose of its own.
       const changesAction =
-        intendedKey !== undefined && changesTreatment(name, values, intendedKey, body[key]);
+        intendedKey !== undefined &&
+        synonym !== "p2p_managed" &&
+        changesTreatment(name, values, intendedKey, body[key]);
       return reportOf(["hosts", name, key], intendedKey, changesAction);
     });
 }
@@ -107,6 +109,6 @@ function changesTreatment(name: string, values: HostValues, key: string, value: 
 
 function treatmentOf(name: string, values: HostValues): string {
   const host = toHost(name, values);
-  if (skipKindOf(host, name) === undefined) return "deployed";
+  if (skipKindOf(host, name) === undefined) return isManaged(host) ? "deployed" : "self-managed";
   return host.status.word === "retired" && isManaged(host) ? "taken down" : "left alone";
 }

@@ -174,7 +174,7 @@ function readHost(
     const result = HOST_SCHEMA[key as HostEntryKey].safeParse(value);
     const isLater = !STRICT_KEYS.has(key);
     if (result.success) values[key] = result.data;
-    else if (isLater && !(hasIdentities && key === "p2p_key_generation")) {
+    else if (isLater && mayIgnore(key, value, hasIdentities)) {
       reports.push(...issueReports(result.error, [...path, key]).map(ignored));
       if (key === "p2p_env" && isMapping(value)) values[key] = withoutInvalid(value, result.error);
     } else if (isLater || !isPlaceholder(key, value)) {
@@ -185,6 +185,12 @@ function readHost(
   }
   reports.push(...unknownHostKeyReports(name, body, values as HostValues, HOST_KEYS, findNearKey));
   return { ...toHost(name, values as HostValues), written };
+}
+
+/** Returns false if the default would admit a revoked key, or install a host that a misspelt `false` is to spare. */
+function mayIgnore(key: string, value: unknown, hasIdentities: boolean): boolean {
+  if (key === "p2p_key_generation") return !hasIdentities;
+  return key !== "p2p_managed" || !/^f[alse]{3,5}$/i.test(String(value));
 }
 
 function ignored(report: Report): Report {

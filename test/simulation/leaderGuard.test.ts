@@ -115,6 +115,24 @@ it("lets a host that is no voter lead only if it has just been given the role", 
   expect((await other.preview()).recap.leader?.planned).toBe("w1");
 });
 
+const DELETED: Edit = (stack) => delete stack.entries["h2"];
+
+it("refuses the leader's entry below another, although a second voter has the role", async () => {
+  const stack = await installed(true);
+  const text = stack.inventoryText();
+  stack.inventoryText = () =>
+    text.replace(/^ {2}h2:\n( {4}.*\n)+/m, (lines) => lines.replace(/^(?=.)/gm, "  "));
+  await expectRefusal(stack, "h2:", "indent it as they are");
+});
+
+it("refuses the deletion of a running leader's entry, unless that is allowed", async () => {
+  const stack = await installed(true);
+  DELETED(stack);
+  await expect(stack.up()).rejects.toThrow(/h2 would lose the lead[^]*status: retired/);
+  expect(stack.hosts.started).toEqual([]);
+  expect((await stack.preview({ P2P_ALLOW_CUT_OFF: "true" })).recap.leader?.planned).toBe("h1");
+});
+
 const BROKEN = entry("h2", { ssh_port: "none" });
 
 it.each<[string, Edit[]]>([
@@ -122,7 +140,7 @@ it.each<[string, Edit[]]>([
   ["a successor replaces a refused entry", [keys({ preferred_leader: "h1" }), BROKEN]],
   ["the leader gets another role", [keys({}), entry("h2", { role: "backbone" })]],
   ["its line with the role is moved", [keys({}), entry("h2", { role: undefined })]],
-  ["its entry is deleted", [(stack) => delete stack.entries["h2"]]],
+  ["it is dead, and its entry is deleted", [DELETED, ({ hosts }) => hosts.faults.set("h2", "off")]],
   ["it is disabled", [entry("h2", { p2p_enabled: false })]],
   ["it is offline, with an error in its entry", [entry("h2", { status: "offline" }), BROKEN]],
   ["it is retired", [entry("h2", { status: "retired" })]],

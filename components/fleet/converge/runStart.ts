@@ -19,6 +19,7 @@ import { shardPlanOf } from "../run/shard/parts";
 import { missingIdentitySecret } from "../settings/identitySecret";
 import { sharedSecretError } from "../settings/sharedSecret";
 import { strayNames } from "../settings/strayNames";
+import { findMistakes } from "./mistakes";
 
 /** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */
 export async function beginRun(
@@ -35,7 +36,9 @@ export async function beginRun(
   const { text, inventory, plan: wanted } = withFailover(planned, baseConfig, failover);
   const plans = await plansOf(wanted, baseConfig, connector);
   reportFindings(inventory, baseConfig, plans.plan);
-  const hosts = { planned: [...plans.shardPlan.hosts.keys()], last: previous.hosts };
+  const known = { ...plans, text, config: baseConfig, connector, inventory, previous };
+  const { spared, ...mistakes } = await findMistakes(known);
+  const hosts = { planned: [...plans.shardPlan.hosts.keys()], last: previous.hosts, spared };
   const { partial, limit } = await findPartialRun(baseConfig, hosts);
   const firewall = baseConfig.firewall && {
     ...baseConfig.firewall,
@@ -47,7 +50,7 @@ export async function beginRun(
   // The run keeps the last relays and firewall if the new ones would cut nodes off.
   const { kept, notice: cutOff } = (await guardNetwork(start)) ?? {};
   const keptPlans = kept && (await plansOf(kept.plan, kept.config, connector));
-  return { ...start, ...kept, ...keptPlans, cutOff };
+  return { ...start, ...kept, ...keptPlans, ...mistakes, cutOff };
 }
 
 /** @throws ConfigError if the stack has settings for the former shared secret, or its forwarders lack their secret */

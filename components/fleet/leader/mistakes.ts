@@ -9,9 +9,11 @@
 import { type CheckedInventory, type Host } from "../../../hosts/checkedInventory";
 import { type Finding, formatPath, type Path, quote, type Report } from "../../../hosts/finding";
 import { type PlainMapping } from "../../../hosts/mapping";
+import { findingsOfMisplaced } from "../../../hosts/misplacedHosts";
 import { relayReason } from "../../../hosts/plan/addresses";
 import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
 import { findNearIn } from "../../../hosts/suggestions";
+import { CUT_OFF_OVERRIDE } from "../common/overrides";
 
 export interface LeaderEdit {
   /** The leader that the stack has recorded. */
@@ -23,6 +25,8 @@ export interface LeaderEdit {
   readonly fleet: CheckedInventory;
   readonly plan: FleetPlan;
   readonly findings: readonly Finding[];
+  /** True if its entry is missing, and the run takes that for a mistake. */
+  readonly hasVanished: boolean;
 }
 
 /** A mistake is a finding of `fleet check`, or a line that is wrong only because of who leads now. */
@@ -33,6 +37,7 @@ const isNear = (word: string, to: string): boolean => findNearIn([to])(word) ===
 /** Returns the mistakes, or none if the leader stays, or the inventory replaces it on purpose. */
 export function leaderMistakes(change: LeaderEdit): LeaderMistake[] {
   const { leader, fleet, plan } = change;
+  if (!plan.hosts.has(leader)) return missingEntry(change);
   if (plan.coordinator === leader || isTakenOut(change) || namesSuccessor(change)) return [];
   const host = fleet.hosts.get(leader);
   const misspelt = host ? misspeltRole(host, change) : [];
@@ -49,11 +54,25 @@ export function leaderMistakes(change: LeaderEdit): LeaderMistake[] {
   return ofVoters.length > 0 ? ofVoters : misspeltChoice(change);
 }
 
-/** Returns whether the leader's entry is deleted, renamed or switched off, even if it has an error too. */
+/** The entry of a dead leader may be deleted, and any leader's may be renamed. */
+function missingEntry({ leader, findings, hasVanished }: LeaderEdit): LeaderMistake[] {
+  const misplaced = findingsOfMisplaced(leader, findings);
+  if (misplaced.length > 0 || !hasVanished) return misplaced;
+  return [
+    {
+      code: "coordinator-missing",
+      path: ["hosts"],
+      atKey: true,
+      message: `the leader ${quote(leader)} has no entry, but it may still run`,
+      hint: `restore its entry, with status: retired if it is to leave; ${CUT_OFF_OVERRIDE}`,
+    },
+  ];
+}
+
+/** Returns whether the leader's entry is switched off, even if it has an error too. */
 function isTakenOut({ leader, fleet, plan }: LeaderEdit): boolean {
   const [planned, host] = [plan.hosts.get(leader), fleet.hosts.get(leader)];
-  if (!planned) return true;
-  if (planned.action === "skip") return planned.skipKind !== "proxy";
+  if (planned?.action === "skip") return planned.skipKind !== "proxy";
   return host?.status.kind === "inactive" || host?.p2pEnabled === false;
 }
 

@@ -29,6 +29,8 @@ import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./outputs";
 import { isFirstRun, whyNotThisId } from "./owner";
 import { runningOf, type Seen } from "./running";
 import { inSafeOrder } from "./tasks";
+import { holdForTypos, withoutTypos } from "./typos";
+import { holdForVanished, vanishedNotices } from "./vanished";
 import { type Running } from "./voterChange";
 
 const CHECKOUT_SHARED = condition({
@@ -86,7 +88,8 @@ class Membership implements FeatureRun {
     return Promise.resolve();
   }
 
-  register(tasks: readonly Task[]): Promise<readonly Task[]> {
+  register(given: readonly Task[]): Promise<readonly Task[]> {
+    const tasks = given.map((task) => holdForVanished(holdForTypos(task, this.start), this.start));
     const free = tasks.filter(
       ({ facts, activate }) => facts && activate.decision.kind !== "waiting",
     );
@@ -117,6 +120,7 @@ class Membership implements FeatureRun {
     });
     const renamed = renames.map(({ former }) => former);
     return [
+      ...vanishedNotices(this.start),
       ...droppedNotices(plan, known, voters, [...renamed, ...partial.leftOut]),
       ...renames.map(({ former, name }) =>
         note(
@@ -136,16 +140,22 @@ class Membership implements FeatureRun {
 
   outputs(end: RunEnd, common: CommonOutputs): Promise<Partial<CommonOutputs>> {
     const { start } = this;
-    const { plan, previous, partial } = start;
+    const { plan, previous, partial, vanished = [] } = start;
     // A dropped host that this run does not touch is still part of the fleet, and the next run names it again.
     const dropped = droppedHosts(plan, previous.hosts).filter(
       (name) => this.holdsAll || partial.leavesOut(name),
     );
-    const kept = Object.entries(previous.hosts).filter(([name]) => dropped.includes(name));
+    const kept = Object.entries(previous.hosts)
+      .filter(([name]) => dropped.includes(name))
+      .map(([name, host]) => [name, vanished.includes(name) ? { ...host, vanished: true } : host]);
     const voters = this.votersStillInUse ?? this.votersElsewhere();
     return Promise.resolve({
-      hosts: { ...withDeployed(common.hosts, start, end), ...Object.fromEntries(kept) },
-      sshHosts: sshHostsOf(start, Object.keys(common.hosts)),
+      hosts: {
+        ...withDeployed(common.hosts, start, end),
+        ...(Object.fromEntries(kept) as CommonOutputs["hosts"]),
+      },
+      sshHosts: sshHostsOf(start, [...Object.keys(common.hosts), ...dropped]),
+      ...(common.inputs && { inputs: withoutTypos(common.inputs, start) }),
       ...(voters ? outputsWith(voters, start, common) : {}),
     });
   }

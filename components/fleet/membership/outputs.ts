@@ -37,14 +37,16 @@ export function withDeployed(
   );
 }
 
-/** Returns the `ssh_host` of each of these hosts that has one. */
+/** Returns the `ssh_host` of each of these hosts that has one. A host without an entry keeps its last one. */
 export function sshHostsOf(
-  { inventory }: RunStart,
+  { inventory, plan, previous }: RunStart,
   names: readonly string[],
 ): Record<string, string> {
   return Object.fromEntries(
     names.flatMap((name) => {
-      const address = inventory.fleet?.hosts.get(name)?.ssh.host.toLowerCase();
+      const address = plan.hosts.has(name)
+        ? inventory.fleet?.hosts.get(name)?.ssh.host.toLowerCase()
+        : previous.sshHosts?.[name];
       return address ? [[name, address]] : [];
     }),
   );

@@ -1,4 +1,4 @@
-/** Finds the hosts that a run leaves out, by `P2P_LIMIT`, `--target` or `--exclude`. */
+/** Finds the hosts that a run leaves out, by `P2P_LIMIT`, `--target` or `--exclude`, or because of a mistake. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { isLeftOutBy } from "../common/engineCommand";
@@ -15,6 +15,8 @@ interface Hosts {
   /** The hosts of this stack's plan. */
   readonly planned: readonly string[];
   readonly last: Readonly<Record<string, LastHost>>;
+  /** A mistake in the inventory would harm these hosts. @default none */
+  readonly spared?: readonly string[];
 }
 
 /**
@@ -23,13 +25,14 @@ interface Hosts {
  */
 export async function findPartialRun(
   { limit, scope }: { readonly limit: readonly string[]; readonly scope: Scope },
-  { planned, last }: Hosts,
+  { planned, last, spared = [] }: Hosts,
 ): Promise<{ partial: PartialRun; limit: readonly string[] }> {
   const test = await resourceTest(scope);
   const hosts = [...new Set([...planned, ...Object.keys(last)])].sort();
   const reach = reachOf(hosts, limit, (host, phase) => test(COMMAND, `${host}-${phase}`));
   const running = reach.leftOut.filter((host) => wasDeployed(last[host]));
-  return { partial: new PartialRun(running, test), limit: reach.limit };
+  const leftOut = [...new Set([...running, ...spared])].sort();
+  return { partial: new PartialRun(leftOut, test, spared), limit: reach.limit };
 }
 
 /**

@@ -73,30 +73,43 @@ export function droppedHosts(plan: FleetPlan, last: Readonly<Record<string, Last
 }
 
 /**
- * Names the dropped hosts, and warns if the file looks cut short.
+ * Returns why the file looks cut short, or undefined if it does not.
  * @param voters of the last run and of the file
- * @param renamed former names of machines that are still in the file
  */
-export function droppedNotices(
-  plan: FleetPlan,
+export function signsOfCut(
+  dropped: readonly string[],
   last: Readonly<Record<string, LastHost>>,
   voters: readonly string[],
-  renamed: readonly string[],
-): Notice[] {
-  const dropped = droppedHosts(plan, last).filter((name) => !renamed.includes(name));
-  if (dropped.length === 0) return [];
-  const note: Notice = {
-    light: "green",
-    leftover: "stays",
-    reason: `dropped from the inventory, but not stopped: ${dropped.join(", ")}; put an entry back to restore its host, or with status: retired to remove the daemon`,
-  };
+): string | undefined {
   const total = Object.values(last).filter(wasDeployed).length;
   const lost = dropped.filter((name) => voters.includes(name));
   const signs = [
     ...(dropped.length * 3 > total ? [`${dropped.length} of ${total} running hosts`] : []),
     ...(lost.length > 0 ? [`${lost.length > 1 ? "voters" : "voter"} ${lost.join(", ")}`] : []),
   ];
-  if (signs.length === 0) return [note];
-  const reason = `the inventory file may have been cut short: it drops ${signs.join(", among them ")}`;
+  return signs.length === 0 ? undefined : signs.join(", among them ");
+}
+
+/**
+ * Names the dropped hosts, and warns if the file looks cut short.
+ * @param voters of the last run and of the file
+ * @param spared former names of machines that are still in the file, and the hosts that this run leaves alone
+ */
+export function droppedNotices(
+  plan: FleetPlan,
+  last: Readonly<Record<string, LastHost>>,
+  voters: readonly string[],
+  spared: readonly string[],
+): Notice[] {
+  const dropped = droppedHosts(plan, last).filter((name) => !spared.includes(name));
+  if (dropped.length === 0) return [];
+  const note: Notice = {
+    light: "green",
+    leftover: "stays",
+    reason: `dropped from the inventory, but not stopped: ${dropped.join(", ")}; put an entry back to restore its host, or with status: retired to remove the daemon`,
+  };
+  const signs = signsOfCut(dropped, last, voters);
+  if (signs === undefined) return [note];
+  const reason = `the inventory file may have been cut short: it drops ${signs}`;
   return [notice(INVENTORY_CUT, reason), note];
 }

@@ -1,5 +1,6 @@
 /** Defines what a feature (tailnet, tunnels, paths …) can add to a run. `Features` combines all of them. */
 
+import { type Finding } from "../../../hosts/finding";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type Connector } from "../../host/connector";
@@ -38,6 +39,10 @@ export interface RunStart {
   readonly now: string;
   /** Says whom a change of the relays or the firewall cuts off. If that is held, `config` and `plan` lack it. */
   readonly cutOff?: Notice;
+  /** These hosts' entries seem to be missing by mistake. `partial` leaves them out. @default none */
+  readonly vanished?: readonly string[];
+  /** Has the typing errors that would take a value from a running host. `partial` leaves it out. @default none */
+  readonly typos?: ReadonlyMap<string, readonly Finding[]>;
   /** This is true for `fleet diff`, whose results never reach a host. @default false */
   readonly onlyDeclares?: boolean;
 }

@@ -28,10 +28,14 @@ export class PartialRun {
   isHeld = false;
   private readonly waiting = new Set<string>();
 
-  /** @param leftOut the running hosts that this run may leave out; empty in a complete run */
+  /**
+   * @param leftOut the running hosts that this run may leave out; empty in a complete run
+   * @param spared those of them that a mistake would harm. What they keep does not wait for a later run.
+   */
   constructor(
     readonly leftOut: readonly string[] = [],
     private readonly test: ResourceTest = () => false,
+    readonly spared: readonly string[] = [],
   ) {}
 
   get isPartial(): boolean {

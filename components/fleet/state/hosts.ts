@@ -40,6 +40,9 @@ export const hostOutput = z.object({
   commit: text.nullish().describe("The commit that it was last seen to run. Added in 0.6.0."),
   machine: orNull(machine).describe("What the last probe found; null if there has been none."),
   deployed: z.boolean().optional().describe("Whether an unhealthy host still has our daemon."),
+  vanished: trueOrAbsent.describe(
+    "Its entry seems to be missing by mistake, so it keeps its access. Added in 0.14.0.",
+  ),
   uninstalledAt: text
     .nullish()
     .describe("The SSH address at which a retired host was found clean. Added in 0.10.0."),

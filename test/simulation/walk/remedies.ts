@@ -32,6 +32,10 @@ export function applyRemedies(fleet: Fleet, { lines, outputs }: Result): Record<
   for (const [, host = "", tunnel] of text.matchAll(/adopt\.(\w+)\.tunnel: ([\w-]+)/g))
     tunnels.adopt = { ...tunnels.adopt, [host]: { tunnel } };
 
+  // "Restore the missing entries, with status: retired for each host that is to leave."
+  for (const [host, { vanished }] of Object.entries(outputs?.hosts ?? {}))
+    if (vanished) fleet.edit(host, { ssh_host: outputs?.sshHosts?.[host], status: "retired" });
+
   // "Remove it from this inventory, or take it with --claim-hosts." Machines only move from prod to staging.
   if (fleet.name === "staging") return /claim.hosts/i.test(text) ? { P2P_CLAIM_HOSTS: "true" } : {};
   for (const host of hostsWith("other-fleet")) delete fleet.entries[host];

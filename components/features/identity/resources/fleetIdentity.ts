@@ -128,6 +128,7 @@ export class FleetIdentity implements FeatureRun {
     if (splitWarning(last, next, seen) !== undefined || cutOff.some((one) => leftOut.includes(one)))
       return Promise.resolve(partial.holdAll("the nodes' certificates change", tasks));
     const revoked = leftOut.filter((name) => {
+      if (partial.spared.includes(name)) return false;
       const listed = next.nodes[name]?.fingerprint;
       const wanted = this.certificates.get(name)?.map(({ fingerprint }) => fingerprint);
       return listed && (wanted ? !wanted.includes(listed) : isGone(plan.hosts.get(name)));

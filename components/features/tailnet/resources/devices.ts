@@ -86,7 +86,9 @@ export async function settleDevices(
   // A device that is due and still there waits for the API, so nobody has to delete it by hand.
   const waiting = start.config.tailnet ? own.filter(isDue) : [];
   const reason = `these hosts keep their devices until a run can delete them: ${hostsOf(waiting)}`;
-  const staying = own.filter((one) => !waiting.includes(one));
+  const staying = own.filter(
+    (one) => !waiting.includes(one) && !start.vanished?.includes(one.host),
+  );
   const isLeftAlone = (host: string): boolean => isUninstall && !end.mayStillRun(host);
   return {
     records: recordsToKeep(own, evidence),

@@ -8,7 +8,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { announce, warn } from "../../../fleet/resources/previewLog";
 import { noteOwnWork } from "../../../fleet/resources/stackRun";
-import { ENTRY_KEY, type RememberedTunnel, type TunnelState } from "../../../fleet/state/tunnels";
+import {
+  ENTRY_KEY,
+  nodeOfKey,
+  type RememberedTunnel,
+  type TunnelState,
+} from "../../../fleet/state/tunnels";
 import { hostList } from "../../../shared/hostList";
 import { idleTunnels, type KeyedTunnel } from "../kept";
 import { type MadeTunnel } from "../make";
@@ -83,7 +88,9 @@ export class TunnelRegistry {
       ([key]) => !idle.has(key) && this.ownership.tunnelRegistration(key).isInState,
     );
     this.keep(postponed);
-    const names = postponed.map(([, { hostname }]) => hostname);
+    const names = postponed
+      .filter(([key]) => !this.args.partial.spared.includes(nodeOfKey(key) ?? ""))
+      .map(([, { hostname }]) => hostname);
     if (names.length > 0)
       this.args.partial.postpone(`the tunnels of ${hostList(names, 5)} are changed or deleted`);
   }

@@ -67,7 +67,9 @@ function mistakesAgainst(leader: string, start: RunStart): Finding[] {
   if (!fleet) return [];
   const failover = previous.leader?.failover;
   const lastInventory = readState(config.scope.lastOutputs, "inputs").inputs?.inventory;
-  return leaderMistakes({ leader, failover, lastInventory, fleet, plan, findings }).map((one) =>
+  const hasVanished = start.vanished?.includes(leader) === true;
+  const edit = { leader, failover, lastInventory, fleet, plan, findings, hasVanished };
+  return leaderMistakes(edit).map((one) =>
     "line" in one ? one : locateReport(one, text, config.inventory),
   );
 }

@@ -1,0 +1,82 @@
+/** A typing error that replaces what the last `up` applied must not take it from running hosts. */
+
+import { declare } from "../../components/program/declare";
+import { comparePlans } from "../../components/features/declared/compare";
+import { loadInventory } from "../../hosts/inventory";
+import { sourcesOf } from "./diffClaims";
+import { SimulatedStack, withoutWaiting } from "./stack";
+
+withoutWaiting();
+
+let stack: SimulatedStack;
+beforeEach(() => {
+  stack = new SimulatedStack(["h1", "h2", "h3", "w1", "w2"]);
+});
+
+it.each([
+  ["a misspelt key", { p2p_env: undefined, p2p_evn: { A: "1" } }],
+  ["an invalid value", { p2p_env: "A=1" }],
+])("holds only the host with %s, in every run", async (_, typo) => {
+  stack.edit("w1", { p2p_env: { A: "1" } });
+  await stack.up();
+  stack.edit("w1", typo);
+  stack.edit("w2", { p2p_env: { B: "1" } });
+  await stack.up();
+  expect(stack.hosts.started).toEqual(["w2"]);
+  const { said } = await stack.up();
+  expect([stack.hosts.started, stack.states()["w1"]]).toEqual([[], "held"]);
+  expect(said).toMatch(/Next:.*Fix w1: .*\.yaml:\d+:\d+ hosts\.w1\.p2p_e/);
+  stack.edit("w1", { p2p_env: undefined, p2p_evn: undefined });
+  expect([(await stack.up()).recap.light, stack.hosts.started]).toEqual(["green", ["w1"]]);
+});
+
+it("only warns of keys that have replaced nothing", async () => {
+  stack.edit("w1", { p2p_env: "theirs" });
+  await stack.up();
+  stack.edit("w2", { p2p_evn: { A: "1" }, owner: "ml" });
+  expect((await stack.up()).recap.light).toBe("green");
+});
+
+it.each([
+  [{ p2p_manged: false }, "refused"],
+  [{ p2p_managed: "flase" }, "refused"],
+  [{ managed: false }, "deploy"],
+  [{ p2p_managed: "ansible" }, "deploy"],
+])("plans a new host with %j as %s", (entry, action) => {
+  stack.edit("w1", entry);
+  expect(loadInventory(stack.inventoryText(), "").plan?.hosts.get("w1")?.action).toBe(action);
+});
+
+describe("a name in a setting that matches no host", () => {
+  const service = (hosts: unknown) => ({ services: { sync: { command: "sync-games", hosts } } });
+
+  it.each([
+    [service("leader"), service("leeder"), 'p2p:services.sync.hosts: "leeder"'],
+    [{ standby: "h2" }, { standby: "h22" }, 'p2p:standby: "h22"'],
+    [{ firewall: { hosts: { w1: "off" } } }, { firewall: { hosts: { wl: "off" } } }, '"wl"'],
+  ])("is refused if it has replaced one that did: %j", async (before, after, text) => {
+    Object.assign(stack.settings, before);
+    await stack.up();
+    Object.assign(stack.settings, after);
+    await expect(stack.up()).rejects.toThrow(`${text} matches no host, and has replaced`);
+    expect(stack.hosts.calls).toEqual([]);
+  });
+
+  it("may be added, or outlast its host", async () => {
+    Object.assign(stack.settings, service(["w1", "w2"]));
+    await stack.up();
+    Object.assign(stack.settings, service(["w1", "w2", "gpu-*"]));
+    delete stack.entries["w2"];
+    expect((await stack.up()).recap.light).toBe("green");
+  });
+});
+
+it("names the hosts that leave and enter the peer list, in the plan and in fleet diff", async () => {
+  await stack.up();
+  const before = await declare(sourcesOf(stack));
+  stack.voters = ["h1", "h2", "w1"];
+  const { entries } = comparePlans(before, await declare(sourcesOf(stack), before));
+  const change = entries.find(({ name }) => name === "peer list");
+  expect([change?.text, change?.isDetail]).toEqual(["-h3 +w1", undefined]);
+  expect((await stack.preview()).said).toContain("peer list: -h3 +w1");
+});
