@@ -44,6 +44,7 @@ export function installCommand(): Command {
     .option("--end-jobs", "go ahead even if that ends a training job")
     .option("--leave-data", "go ahead in a move of the leader even if data stays behind")
     .option("--allow-downgrade", "go ahead even if a newer p2p-fleet has installed the node")
+    .option("--claim-hosts", "go ahead even if the Mac belongs to another stack")
     .addOption(inventoryOption())
     .addOption(stackOption())
     .addHelpText(

@@ -1,10 +1,16 @@
 /** Gives a command its chosen hosts, probes them, and runs the agent's phases there. */
 
+import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, uselessPatterns } from "../../components/fleet/common/limit";
-import { factsOf } from "../../components/fleet/conditions/commandDecision";
+import { factsIn, factsOf } from "../../components/fleet/conditions/commandDecision";
 import { faultOf } from "../../components/fleet/conditions/hostStep";
-import { ownProbes } from "../../components/fleet/membership/owner";
+import {
+  type HostOwner,
+  otherStackOn,
+  ownProbes,
+  withShards,
+} from "../../components/fleet/membership/owner";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { packAgent } from "../../components/host/agent";
@@ -26,6 +32,7 @@ import { probeProgress } from "../common/progress";
 import { refuseSelfManaged, tellLeftOut } from "../common/selfManaged";
 import { requestOf } from "../common/statusRequest";
 import { UsageError } from "../common/usageError";
+import { storedStackNames } from "../stack/fleetOutputs";
 import { type Setting } from "../stack/mistakes";
 import { loadStackContext } from "../stack/settings";
 import { type OperateOptions } from "./options";
@@ -46,6 +53,7 @@ interface PatternRules {
 export class HostSelection {
   /** Hosts whose real supervisor is not the one that the plan guessed. */
   private readonly corrected = new Map<string, DeployHostPlan>();
+  private formerNames: readonly string[] | undefined;
   private batch: { readonly names: string[]; readonly probes: Promise<Probes> } | undefined;
 
   private constructor(
@@ -129,7 +137,16 @@ export class HostSelection {
     );
     for (const host of corrected) this.corrected.set(host.name, host);
     // Without a stack, the fleet's ID is unknown.
-    return this.stack === undefined ? probes : ownProbes(probes, this.plan.fleetId);
+    return this.stack === undefined ? probes : ownProbes(probes, this.ownerOf(this.stack, probes));
+  }
+
+  /** Reads the stack's former names only if a host needs them, so that an emergency does not wait for the backend. */
+  private ownerOf(stack: string, probes: Probes): HostOwner {
+    const { fleetId } = this.plan;
+    const owner = { fleetId, stacks: withShards(basename(stack), this.settings) };
+    if (![...factsIn(probes).values()].some((facts) => otherStackOn(facts, owner))) return owner;
+    this.formerNames ??= storedStackNames(stack);
+    return { fleetId, stacks: [...owner.stacks, ...this.formerNames] };
   }
 
   /** Probes one host. Calls at about the same time share one probe, and with it the limits on dials and gateways. */

@@ -1,6 +1,6 @@
 /** Installs the Macs whose sudo needs a password, after the run of `fleet deploy` has changed the other hosts. */
 
-import { isSet, LEAVE_DATA } from "../../components/fleet/common/overrides";
+import { CLAIM_HOSTS, isSet, LEAVE_DATA } from "../../components/fleet/common/overrides";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Connector } from "../../components/host/connector";
@@ -68,6 +68,7 @@ async function deployTo(
     ...(isRetry ? ["--force"] : []),
     ...(selection.settings.rollout.endJobs ? ["--end-jobs"] : []),
     ...(isSet(LEAVE_DATA) ? ["--leave-data"] : []),
+    ...(isSet(CLAIM_HOSTS) ? ["--claim-hosts"] : []),
   ];
   const whyHeld = (facts: FleetFacts) =>
     signal.aborted

@@ -52,6 +52,7 @@ export interface InstallOptions extends InventoryOptions, ForOptions {
   readonly folder?: string;
   readonly force?: boolean;
   readonly allowDowngrade?: boolean;
+  readonly claimHosts?: boolean;
   readonly endJobs?: boolean;
   readonly leaveData?: boolean;
 }
@@ -199,6 +200,7 @@ async function runWith(
     force,
     "end-jobs": endJobs,
     "allow-downgrade": allowDowngrade,
+    "claim-hosts": options.claimHosts,
     "leave-data": options.leaveData,
   };
   const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));

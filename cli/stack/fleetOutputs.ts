@@ -8,6 +8,7 @@ import {
   publicOutputs,
   recordIn,
 } from "../../components/fleet/common/record";
+import { readState } from "../../components/fleet/state/read";
 import { UsageError } from "../common/usageError";
 import { runPulumi } from "./pulumi";
 import { exportState, type StackState } from "./state";
@@ -17,14 +18,18 @@ export const EXPORT_ADVICE = "a program with new Fleet has to export fleet.outpu
 
 /**
  * Returns the outputs of each fleet's last run by its name, without the secret ones.
+ * @param pick chooses among a record's outputs
  * @throws UsageError if a fleet's record cannot be read
  */
-export function recordedOutputs({ resources }: StackState): Map<string, Outputs> {
+export function recordedOutputs(
+  { resources }: StackState,
+  pick: (all: Outputs) => Outputs = publicOutputs,
+): Map<string, Outputs> {
   try {
     return new Map(
       resources.flatMap(({ urn, type, outputs }) => {
         const record = type === FLEET_TYPE ? recordIn(nameInUrn(urn), outputs) : undefined;
-        return record ? [[nameInUrn(urn), publicOutputs(record.outputs)]] : [];
+        return record ? [[nameInUrn(urn), pick(record.outputs)]] : [];
       }),
     );
   } catch (error) {
@@ -70,5 +75,16 @@ export function parseOutputs(text: string): unknown {
     return JSON.parse(text);
   } catch {
     throw new UsageError("the stack's outputs are not JSON");
+  }
+}
+
+/** Returns the names that the stack's hosts may record, such as its former ones. It returns none if the state cannot be read. */
+export function storedStackNames(stack: string): string[] {
+  try {
+    const fleets = [...recordedOutputs(exportState(stack), (all) => all).values()];
+    return fleets.flatMap((outputs) => readState(outputs, "stackNames").stackNames ?? []);
+  } catch (error) {
+    if (error instanceof UsageError) return [];
+    throw error;
   }
 }

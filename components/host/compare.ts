@@ -145,10 +145,17 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
   ];
 }
 
-function compareOwner({ fleetId }: PreparePresent, facts: Facts): Drift[] {
-  if ((facts.fleetId ?? undefined) === fleetId) return [];
-  const [want, is] = [fleetId ?? "none", facts.fleetId ?? "none"];
-  return [(facts.fleetId ? differs : missing)(OTHER, "fleet ID", want, is)];
+function compareOwner({ fleetId, stack }: PreparePresent, facts: Facts): Drift[] {
+  const compare = (what: string, want?: string, is?: string | null): Drift[] =>
+    want === (is ?? undefined)
+      ? []
+      : [(is ? differs : missing)({ kind: "owner" }, what, want ?? "none", is ?? "none")];
+  // A first installation records the stack without saying so.
+  const isNew = facts.release.current === null && !facts.stack;
+  return [
+    ...compare("fleet ID", fleetId, facts.fleetId),
+    ...(isNew || stack === undefined ? [] : compare("stack", stack, facts.stack)),
+  ];
 }
 
 function compareInterpreter(facts: Facts): Drift[] {

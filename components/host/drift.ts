@@ -31,6 +31,8 @@ export type DriftKind =
   | "transfers"
   | "host-keys"
   | "version"
+  /** The fleet and the stack that the host records. */
+  | "owner"
   | "other";
 
 /** Decisions read these fields. */

@@ -252,6 +252,8 @@ export interface PreparePresent {
   readonly state: "present";
   /** The host records `p2p:fleetId`, so that other fleets leave it alone. @default none */
   readonly fleetId?: string;
+  /** The host records this name of the stack, so that other stacks leave it alone. @default none */
+  readonly stack?: string;
   readonly node: string;
   readonly aiServicePath: string;
   readonly python: PythonSpec;

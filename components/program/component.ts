@@ -11,6 +11,7 @@ import {
 } from "../fleet/resources/source";
 import { hasRunFailed, stackRun } from "../fleet/resources/stackRun";
 import { type FleetOutputs } from "../fleet/run/outputs";
+import { type Connector } from "../host/connector";
 import { FEATURES } from "./features";
 
 type Property<Key extends keyof FleetOutputs> = pulumi.Output<pulumi.Unwrap<FleetOutputs[Key]>>;
@@ -31,12 +32,18 @@ export class Fleet extends FleetResource {
   readonly nodeKeys = this.#output("nodeKeys");
   readonly nodeFolders = this.#output("nodeFolders");
 
-  constructor(name: string, args: Arguments = {}, opts: pulumi.ComponentResourceOptions = {}) {
+  /** @param connector reaches the hosts; the default uses SSH */
+  constructor(
+    name: string,
+    args: Arguments = {},
+    opts: pulumi.ComponentResourceOptions = {},
+    connector?: Connector,
+  ) {
     const source = () => {
       warnOfIgnoredSettings(name, args);
       return argumentSource(args);
     };
-    super(name, { source, features: FEATURES, isProgram: false }, opts);
+    super(name, { source, features: FEATURES, isProgram: false, connector }, opts);
     // This rejection is unhandled on purpose: the SDK reports it, lets the program finish, and then fails the run.
     void this.result().then(() => {
       if (hasRunFailed() && !isInline())

@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { accessTokenOf, tunnelsFeature } from "../features/tunnels/feature";
+import { ownerOfRun } from "../fleet/membership/owner";
 import { warn } from "../fleet/resources/previewLog";
 import { textOf } from "../fleet/resources/secretText";
 import { type FleetConfig } from "../fleet/run/fleetConfig";
@@ -44,5 +45,6 @@ async function share(config: FleetConfig, features: readonly FeatureRun[]): Prom
     encrypted: names.filter((name) => config.origin.isEncrypted(name)),
     secrets: Object.fromEntries((await Promise.all(secrets)).flat()) as Shared["secrets"],
     accessToken: accessTokenOf(features),
+    stackNames: ownerOfRun(config).stacks,
   };
 }

@@ -173,6 +173,7 @@ function preparedFacts(host: SimulatedHost, request: FactsRequest, around: Surro
     lacksDataGuard: host.lacksDataGuard,
     ...(host.hasDeletedLogs && { upkeep: { changes: DELETED_LOGS, enforces: [] } }),
     fleetId: host.prepared?.fleetId ?? null,
+    stack: host.prepared?.stack ?? null,
     killGuard: host.text(`${BASE}/kill-guard`)?.endsWith("off\n") ? "inactive" : "active",
     tools: Object.fromEntries(
       tools.map(({ name, version, sources, wheel }) => [

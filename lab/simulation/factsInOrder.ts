@@ -17,6 +17,7 @@ export function factsInOrder(
     ...SOUND_HOST,
     ...NOTHING_FOUND,
     node: prepare.node,
+    ...(prepare.stack !== undefined && { stack: prepare.stack }),
     runner: VENV_PYTHON,
     installedAgent: "0123456789abcdef",
     release: {

@@ -86,13 +86,18 @@ def fleet_id() -> str | None:
     return found if isinstance(found, str) else None
 
 
-def claim(run: Run, wanted: str | None) -> None:
-    """Records the fleet's ID before anything is installed, so that other fleets keep away."""
-    before = fleet_id()
+def stack() -> str | None:
+    found = state.load().get("stack")
+    return found if isinstance(found, str) else None
 
-    def write() -> tuple[str, str]:
-        state.update(fleetId=wanted)
-        return before or "none", wanted or "none"
 
-    if before != wanted:
-        run.step("fleet ID", write)
+def claim(run: Run, spec: dict[str, Any]) -> None:
+    """Records the fleet's ID and its stack before anything is installed, so others keep away."""
+
+    def write(key: str, before: str | None) -> tuple[str, str]:
+        state.update(**{key: spec.get(key)})
+        return before or "none", spec.get(key) or "none"
+
+    for key, step, before in (("fleetId", "fleet ID", fleet_id()), ("stack", "stack", stack())):
+        if before != spec.get(key):
+            run.step(step, write, key, before)

@@ -32,6 +32,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument(
         "--allow-downgrade", action="store_true", help="also if a newer version is installed here"
     )
+    parser.add_argument("--claim-hosts", action="store_true", help="also if another stack has it")
     return parser.parse_args()
 
 
@@ -39,7 +40,7 @@ def run(options: argparse.Namespace) -> None:
     if os.geteuid() != 0:
         raise InstallError("this needs root: sudo sh install.sh")
     root = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-    folder = NodeFolder(root, options.allow_downgrade)
+    folder = NodeFolder(root, options.allow_downgrade, options.claim_hosts)
     folder.verify()
     preflight.check_format(folder)
     preflight.check_manager(folder)
@@ -49,6 +50,7 @@ def run(options: argparse.Namespace) -> None:
         sys.path.insert(0, modules)
         import steps
 
+        steps.check_stack(folder)
         if options.phase:
             print(json.dumps(steps.perform(folder, options.phase)))
         elif options.uninstall:

@@ -25,9 +25,12 @@ def refuse(problems: Iterable[str]) -> None:
 
 
 class NodeFolder:
-    def __init__(self, path: str, allows_downgrade: bool = False) -> None:
+    def __init__(
+        self, path: str, allows_downgrade: bool = False, claims_host: bool = False
+    ) -> None:
         self.path = path
         self.allows_downgrade = allows_downgrade
+        self.claims_host = claims_host
         try:
             self.manifest: dict[str, Any] = json.loads(self.read("node.json"))
         except ValueError as error:

@@ -73,6 +73,18 @@ def check_identity(folder: NodeFolder) -> None:
         )
 
 
+def check_stack(folder: NodeFolder, recorded: str | None) -> None:
+    """Raises InstallError if another stack with the folder's fleet ID has this machine."""
+    own = folder.manifest.get("stacks")
+    if own is None or recorded is None or recorded in own or folder.claims_host:
+        return
+    if installed_fleet_id() == folder.prepare.get("fleetId"):
+        raise InstallError(
+            f"this machine belongs to the stack {recorded}, and the folder is from the stack"
+            f" {folder.prepare['stack']}; --claim-hosts takes it from there"
+        )
+
+
 def check_machine(folder: NodeFolder) -> None:
     user = folder.prepare["python"]["user"]
     try:

@@ -31,7 +31,7 @@ from agent.paths import AGENT_LOG, BASE
 from agent.python import runtime
 from agent.release import installed_folder, leadership, versions
 from agent.services import services
-from agent.system import files
+from agent.system import files, machine
 
 
 def print_notes(notes: Iterable[str]) -> None:
@@ -76,6 +76,11 @@ def run_agent(folder: NodeFolder, phase: str, request: object, prefix: str = "")
     return verdict
 
 
+def check_stack(folder: NodeFolder) -> None:
+    """A cloned disk has the name of the original's stack, which says nothing about the clone."""
+    preflight.check_stack(folder, None if machine.is_copy(folder.node) else written_by.stack())
+
+
 def stage(folder: NodeFolder, contents: dict[str, str]) -> None:
     request = {"digest": folder.manifest["agent"], "contents": contents}
     request["allowDowngrade"] = folder.allows_downgrade
@@ -111,7 +116,7 @@ def prepare(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any]:
     def prepare_locked(run: journal.Run, _: object) -> None:
         with open(state.lock()):
             written_by.admit(run, folder.allows_downgrade)
-            written_by.claim(run, folder.prepare.get("fleetId"))
+            written_by.claim(run, folder.prepare)
             launchd.prepare(run, folder, programs)
 
     with open(AGENT_LOG, "a", encoding="utf-8") as log, contextlib.redirect_stdout(log):

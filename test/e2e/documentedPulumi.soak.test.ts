@@ -47,6 +47,7 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   ),
   "up --plan FILE": "needs a saved plan: test/e2e/pulumiOptions.soak.test.ts",
   "stack import --stack prod --file SAVED": "needs a saved state: test/e2e/wayBack.test.ts",
+  "stack rm --force": "would remove the stack that the other commands need",
   "state delete": "a sentence names it without the resource that it needs",
   "stack output startKeys --show-secrets": "needs a tailnet: test/e2e/provisioning.test.ts",
 };

@@ -36,7 +36,11 @@ export function guestBundle(source: BundleSource): string {
 function bundleOptions({ host, options, generation, access }: BundleSource): BundleOptions {
   const goals = INITS.map((init) => [init, presentGoal(host, options, machineWith(init))] as const);
   const [[, goal]] = goals as [(typeof goals)[number]];
-  const specs = goals.map(([init, { prepare, activate }]) => [init, { prepare, activate }]);
+  // A guest records no stack, so that the bundle does not depend on that name.
+  const specs = goals.map(([init, { prepare, activate }]) => [
+    init,
+    { prepare: { ...prepare, stack: undefined }, activate },
+  ]);
   const files = [...(goal.secrets?.files ?? [])];
   if (access && !files.some(({ path }) => path === access.path))
     files.push({ ...access, owner: host.connection.user });

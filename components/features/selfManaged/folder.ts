@@ -33,7 +33,13 @@ export function renderFolder(
   const guard = ["data", "kill"].map((name) =>
     readSource(`payload/agent/python/${name}_guard_hook.py`),
   );
-  const digest = shortDigest({ prepare, activate, secrets, guard });
+  // Neither does a new name of the stack.
+  const digest = shortDigest({
+    prepare: { ...prepare, stack: undefined },
+    activate,
+    secrets,
+    guard,
+  });
   const agent = packAgent();
   const files: Record<string, FolderFile> = {
     "install.sh": { text: readSource("payload/install/install.sh"), mode: "0755" },
@@ -110,6 +116,8 @@ export interface FolderContext {
   /** The leader's queue has to know these hosts. */
   readonly hosts: readonly string[];
   readonly storagePaths: readonly string[];
+  /** The installer refuses a machine that records another stack than these. @default it checks none */
+  readonly stacks?: readonly string[] | undefined;
   /** The installer does not check that a leader gives work. */
   readonly skipsChecks?: true;
   /** Says what to do if it does not. */

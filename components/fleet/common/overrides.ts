@@ -19,7 +19,7 @@ export const INSTALLED_VARIABLE = "P2P_INSTALLED";
 /** Maps each variable to the help of its flag. */
 export const OVERRIDES: Readonly<Record<string, string>> = {
   [CHOWN]: "give the old daemon's files to the new daemon's user",
-  [CLAIM_HOSTS]: "take hosts that belong to a fleet with another p2p:fleetId",
+  [CLAIM_HOSTS]: "take hosts that belong to another stack or p2p:fleetId",
   [LEAVE_DATA]: "move the lead, or a daemon's folder, although data stays behind",
   [ALLOW_CUT_OFF]: "go ahead although nodes lose contact, or the run its SSH over the tailnet",
   [ALLOW_NO_TORCH]: "take over a host whose new daemon would lack torch",

@@ -28,7 +28,7 @@ export type FleetRecord = Readonly<z.infer<typeof schema>>;
 /** Under this key, the record has a digest of the last `up` that a person has started. It is no output of the stack. */
 export const DEPLOYMENT = "deployment";
 
-const ONLY_IN_RECORD = [DEPLOYMENT, "inputs"];
+const ONLY_IN_RECORD = [DEPLOYMENT, "inputs", "stackNames"];
 
 /** Returns the outputs that users see. */
 export const publicOutputs = <Given extends object>(outputs: Given): Given =>

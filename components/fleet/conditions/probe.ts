@@ -47,7 +47,7 @@ export const OTHER_FLEET = condition({
   code: "other-fleet",
   light: "policy",
   scope: "host",
-  text: "The host belongs to a fleet with another ID.",
+  text: "The host belongs to another stack, or to a fleet with another ID.",
   remedy: "remove it from this inventory, or take it with --claim-hosts",
   step: ({ hosts, names }) => ({
     ...fixThenUp(`Remove ${names} from this inventory, because another fleet has it`, ALL_HOSTS),

@@ -7,6 +7,7 @@ import { planInventory } from "../resources/inventory";
 import { withPreviewLog } from "../resources/previewLog";
 import { type FleetConfig } from "../run/fleetConfig";
 import { type CommonOutputs, type Feature, Features, type RunStart } from "../run/hooks";
+import { refuseOtherStacksFleet } from "./firstRun";
 import { makeTasks, probeFleetForGoals } from "./makeTasks";
 import { checkContact } from "./probe";
 import { report } from "./runReport";
@@ -32,6 +33,7 @@ export function convergeFleet(
 }
 
 async function converge(start: RunStart, all: readonly Feature[]): Promise<CommonOutputs> {
+  await refuseOtherStacksFleet(start);
   const features = await Features.begin(all, start);
   const probed = await probeFleetForGoals(start, features);
   const work = await makeTasks(start, features, probed);

@@ -162,6 +162,7 @@ export class FleetResource extends pulumi.ComponentResource {
       prefix,
       lastOutputs: placement.outputs,
       nonce: nextNonce(resources),
+      stack: pulumi.getStack(),
       hasGuard: hasGuard(resources),
       plannedSteps: () => steps.planned(resources),
     };

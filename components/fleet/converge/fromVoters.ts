@@ -49,6 +49,7 @@ async function takeFrom(stack: string, config: ConfigSource): Promise<FromVoters
     ),
     accessToken: shared.accessToken,
     numbers: knownNumbers(outputs),
+    stackNames: shared.stackNames,
     ...readState(outputs, "verdicts"),
   };
 }

@@ -43,8 +43,11 @@ export async function guardedRollout<End extends RunEnd>(
   }
   // A run registers a resource only once, and a parent before its children. So during an uninstall the commands get
   // another parent, which leaves their URNs as they are, and the state keeps the hook until the result is known.
+  // A later installation has to be able to delete that parent.
   const end = await rollOut(
-    isShared ? new HostParent(`${prefix}leaving hosts`, { prefix }, { parent }) : undefined,
+    isShared
+      ? new HostParent(`${prefix}leaving hosts`, { prefix }, { parent, protect: false })
+      : undefined,
   );
   const isLeft =
     [...shardPlan.hosts.keys()].some((name) => end.mayStillRun(name)) ||

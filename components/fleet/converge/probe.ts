@@ -13,7 +13,7 @@ import {
 import { CLAIM_HOSTS, isSet } from "../common/overrides";
 import { factsIn, factsOf } from "../conditions/commandDecision";
 import { findNoContact, type NoContact } from "../conditions/noContact";
-import { ownProbes } from "../membership/owner";
+import { ownerOfRun, ownProbes } from "../membership/owner";
 import { runProgress } from "../resources/progress";
 import { correctedGoal, type HostGoal, type GoalOptions } from "../run/goals";
 import { type RunStart } from "../run/hooks";
@@ -23,18 +23,18 @@ import { withPython } from "./withoutPython";
 
 async function probe(
   goals: readonly HostGoal[],
-  { connector, plan, config: { probeParallel, probeSeconds, fleetId } }: RunStart,
+  { connector, plan, config }: RunStart,
   onResult?: ProbeOptions["onResult"],
 ): Promise<ReadonlyMap<string, ProbeResult>> {
   const probes = await connector.probe(
     goals.map((goal) => goal.target),
-    { parallel: probeParallel, longest: probeSeconds * 1000, onResult },
+    { parallel: config.probeParallel, longest: config.probeSeconds * 1000, onResult },
   );
   // The override that takes hosts from another fleet skips retired entries: it would only uninstall that fleet's node.
   const claimed = [...probes].filter(
     ([name]) => isSet(CLAIM_HOSTS) && !isGone(plan.hosts.get(name)),
   );
-  return new Map([...ownProbes(probes, fleetId), ...claimed]);
+  return new Map([...ownProbes(probes, ownerOfRun(config)), ...claimed]);
 }
 
 /** Probes the hosts, and corrects the goal of each whose service manager or network differs from the inventory's. */

@@ -20,6 +20,7 @@ import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER, API_FAILED } from "../conditio
 import { storageNotices } from "../conditions/storage";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { VOTERS_UNSAFE } from "../membership/messages";
+import { storedNames } from "../membership/owner";
 import { inputsAfter } from "../plan/edits";
 import { missingCommitNotices } from "../plan/resources/missingCommit";
 import { findBadCommit, type CommitAttempt } from "../report/badCommit";
@@ -127,7 +128,7 @@ export async function report(
   const commits = hostCommits(end, outcomes, previous.hosts, pulumi.getStack());
   const hasChanged = !pulumi.runtime.isDryRun() && [...tasks.values()].some(hasWork);
   const wanted = config.source?.commit ?? null;
-  const outputs = await features.outputs(end, {
+  const withFeatures = await features.outputs(end, {
     ...planOutputs(plan, inventory, features.addresses(end)),
     exposed: exposedHosts(plan, tasks),
     plannedVoters: { declared: plan.voters.declared, effective: plan.voters.effective },
@@ -139,6 +140,7 @@ export async function report(
     recap,
     report: renderMarkdown(recap),
   });
+  const outputs = { ...withFeatures, ...storedNames(config, withFeatures.hosts) };
   const planned = pulumi.runtime.isDryRun() && {
     plan: await endPreview(start, end, outputs, allNotices),
   };

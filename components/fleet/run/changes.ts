@@ -49,6 +49,7 @@ const PART_OF_KIND: Partial<Record<DriftKind, string | null>> = {
   transfers: "transfers",
   "host-keys": "SSH host keys",
   version: "version record",
+  owner: "owner record",
 };
 
 /** Names the part for a file's path, or a program's or service's name. The first match counts. */

@@ -25,6 +25,8 @@ export interface Scope {
   readonly lastOutputs: Outputs;
   /** Resources that have work in this run get this value among their inputs, so that the engine sees a change. */
   readonly nonce: string;
+  /** The hosts record this short name of the stack. @default they record none, and none is checked */
+  readonly stack?: string;
   /** Says whether the state refuses `pulumi destroy`. @default no run has decided that yet */
   readonly hasGuard?: boolean | undefined;
   /** Returns a preview's steps for the fleet's resources outside the hosts. @default none */

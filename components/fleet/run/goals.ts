@@ -122,6 +122,7 @@ export function presentGoal(
   const prepare = {
     ...renderPrepare(host, render),
     ...(config.fleetId !== undefined && { fleetId: config.fleetId }),
+    ...(config.scope.stack !== undefined && { stack: config.scope.stack }),
     ...(dropsSecrets ? { dropsSecrets: true } : {}),
     ...(options.addressTokens?.length ? { addressTokens: options.addressTokens } : {}),
   };

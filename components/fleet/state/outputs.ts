@@ -125,6 +125,13 @@ const OPTIONAL = {
   ),
   /** Only the fleet's record has it. */
   inputs: output("The last run's inventory and settings.", lastInputs, "packed", "expendable"),
+  /** Only the fleet's record has it. */
+  stackNames: output(
+    "The names that this stack's hosts may record.",
+    texts,
+    "packed",
+    "expendable",
+  ),
 };
 
 export const plainOutputs = z.object({ ...ALWAYS, ...z.object(OPTIONAL).partial().shape });

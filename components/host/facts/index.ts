@@ -130,6 +130,8 @@ export const factsSchema = z.object({
   writtenBy: writtenBySchema.nullish().catch(null),
   /** The `p2p:fleetId` of the fleet that the host belongs to. */
   fleetId: text(64).nullish(),
+  /** The short name of the stack that the host belongs to. */
+  stack: text(100).nullish(),
   lastRun: z
     .object({
       id: text(64),

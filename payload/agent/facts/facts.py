@@ -164,6 +164,7 @@ def collect(request, modules, packed):
     guarded(facts, "paths", forwarder_status.fact)
     guarded(facts, "writtenBy", written_by.fact)
     guarded(facts, "fleetId", written_by.fleet_id)
+    guarded(facts, "stack", written_by.stack)
     if "check" in request:
         return facts
     if "work" in request:

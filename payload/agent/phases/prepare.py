@@ -62,7 +62,7 @@ def converge(run: Run, spec: dict) -> None:
         return
     if not own_identity(run, spec["node"]):
         return
-    written_by.claim(run, spec.get("fleetId"))
+    written_by.claim(run, spec)
     # The host may differ from the folder of a self-managed node from here on; that folder's installer writes it again.
     files.remove_tree(BASE + "/paths/folder")
     run.step("needrestart", needrestart.converge)

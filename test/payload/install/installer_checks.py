@@ -87,6 +87,17 @@ class Checks(unittest.TestCase):
             self.folder.prepare["fleetId"] = "staging"
             self.assertRaisesRegex(InstallError, "fleetId", preflight.check_identity, self.folder)
 
+    def test_a_machine_of_another_stack_is_refused_unless_it_is_claimed(self):
+        self.folder.prepare["stack"] = "live"
+        self.folder.manifest["stacks"] = ["live", "prod"]
+        with mock.patch.object(preflight, "STATE", self.place / "none.json"):
+            for own in (None, "live", "prod"):
+                preflight.check_stack(self.folder, own)
+            with self.assertRaisesRegex(InstallError, "stack staging.*--claim-hosts"):
+                preflight.check_stack(self.folder, "staging")
+            self.folder.claims_host = True
+            preflight.check_stack(self.folder, "staging")
+
     def test_a_newer_format_is_refused_unless_a_downgrade_is_allowed(self):
         own, state = self.folder.manifest["writtenBy"], self.place / "state.json"
         with mock.patch.object(preflight, "STATE", state):

@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { storagePathsOf } from "../../../../hosts/storagePaths";
 import { commandLine } from "../../../fleet/next/commandLine";
+import { ownerOfRun } from "../../../fleet/membership/owner";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type FolderContext } from "../folder";
 
@@ -20,6 +21,7 @@ export function contextOf(
   const here = host.byInstaller ? "" : ", and here: sudo sh install.sh --rollback";
   return {
     hosts: [...plan.hosts.keys()],
+    stacks: ownerOfRun(config).stacks,
     storagePaths: Object.values(storagePathsOf(text, host)),
     ...(config.rollout.skipChecks && { skipsChecks: true }),
     wayBack: `To go back: ${commandLine({ stack: pulumi.getStack() }, "rollback")}${here}`,

@@ -1,6 +1,7 @@
 /** Makes a Mac's task run through its installer. The rollout treats it like any other task. */
 
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { CLAIM_HOSTS, isSet } from "../../../fleet/common/overrides";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { hold } from "../../../fleet/conditions/hold";
 import { fixThenUp } from "../../../fleet/conditions/step";
@@ -42,7 +43,12 @@ function installerOf(host: DeployHostPlan, task: Task, start: RunStart): PhaseRu
     const { prepare, secrets, contents } = task;
     const goal = { prepare: prepare.spec, secrets: secrets?.spec, activate, contents };
     const folder = renderFolder(host, goal, start.config, contextOf(host, start));
-    const options = ["--phase", phase, ...(allowsDowngrade() ? ["--allow-downgrade"] : [])];
+    const options = [
+      "--phase",
+      phase,
+      ...(allowsDowngrade() ? ["--allow-downgrade"] : []),
+      ...(isSet(CLAIM_HOSTS) ? ["--claim-hosts"] : []),
+    ];
     return phaseResultOf(phase, await runInstaller(start.connector, connection, folder, options));
   };
 }

@@ -15,6 +15,8 @@ export interface Shared {
   readonly secrets: Readonly<Partial<Record<SecretName, string>>>;
   /** The service token that opens every tunnel's name, or null if there is none. */
   readonly accessToken: string | null;
+  /** The fleet's hosts may record these names of present and former stacks. Versions before 0.14.0 have not written it. */
+  readonly stackNames?: readonly string[] | undefined;
 }
 
 export interface FromVoters {
@@ -26,4 +28,5 @@ export interface FromVoters {
   readonly accessToken: string | null;
   readonly numbers: FleetState;
   readonly verdicts?: VerdictsState;
+  readonly stackNames?: Shared["stackNames"];
 }
