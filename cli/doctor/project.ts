@@ -3,10 +3,10 @@
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
 import { commandLine } from "../../components/fleet/next/commandLine";
-import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { fileMistakesOf } from "../../components/fleet/settings/fileMistakes";
-import { planOptionsOf } from "../../components/fleet/settings/planOptions";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { NO_IDENTITY_SECRET } from "../../components/fleet/settings/identitySecret";
+import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
 import { MACHINE_TYPES, programPinnedBy } from "../../components/host/pinnedPrograms";
 import { loginsInClear } from "../../components/host/urlCredentials";

@@ -7,13 +7,13 @@ import { planTunnels } from "../../components/features/tunnels/plan";
 import { type FleetPolicy } from "../../components/fleet/conditions/policy";
 import { type Division, divisionOf, shardFaults } from "../../components/fleet/run/shard/parts";
 import { readShardSettings } from "../../components/fleet/run/shard/sharedSettings";
+import { fileMistakesOf } from "../../components/fleet/settings/fileMistakes";
 import {
   type FleetSettings,
   type ReadSettings,
   readSettings,
   type SettingsSource,
 } from "../../components/fleet/settings/fleetSettings";
-import { fileMistakesOf } from "../../components/fleet/settings/fileMistakes";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { presetVariables } from "../../components/fleet/settings/preset";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";

@@ -6,8 +6,6 @@ export const MANAGED = "# Managed by p2p-fleet: edits are overwritten by the nex
 /** This folder has all our files, except configuration and logs. */
 export const BASE = "/opt/ringrift-p2p";
 export const LOG_DIR = "/var/log/ringrift-p2p";
-/** This log says what each phase did on the host. */
-export const AGENT_LOG = `${LOG_DIR}/agent.log`;
 
 /**
  * Unit, program and job carry this name. Not `ringrift-p2p`: five older tools install a unit of that name,
@@ -42,8 +40,6 @@ export const VENV_PYTHON = `${BASE}/venv/bin/python`;
  * not use the tailnet.
  */
 export const NO_TAILSCALE = `${BASE}/no-tailscale`;
-/** The supervisor starts this script, which reads `release.json` beside it and execs the daemon. */
-export const LAUNCHER = `${BASE}/current/run`;
 
 /** Both the tool and its support service have this name. */
 export const TAILSCALED = "tailscaled";

@@ -8,8 +8,8 @@
 import { gzipSync } from "node:zlib";
 import { planOutputs } from "../../components/fleet/run/outputs";
 import { divisionOf } from "../../components/fleet/run/shard/parts";
-import { renderNodes } from "../components/fleet/nodes/renderNodes";
 import { loadInventory } from "../../hosts/inventory";
+import { renderNodes } from "../components/fleet/nodes/renderNodes";
 import { inventoryOf } from "./syntheticInventory";
 
 const hosts = Number(process.argv[2] ?? 5000);

@@ -2,11 +2,10 @@
 
 import { rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AGENT_LOG } from "../../components/host/names";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
 import { Dice } from "../prediction";
-import { type Commit, HOSTS, type ReleasesLab, WORKERS } from "./releasesLab";
+import { AGENT_LOG, type Commit, HOSTS, type ReleasesLab, WORKERS } from "./releasesLab";
 import { killRun } from "./runProcesses";
 
 /** The kill comes up to this many milliseconds after the moment. */

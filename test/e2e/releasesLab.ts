@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { AGENT_LOG, BASE, VENV_PYTHON } from "../../components/host/names";
+import { BASE, LOG_DIR, VENV_PYTHON } from "../../components/host/names";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
@@ -12,6 +12,7 @@ import { LabFleet } from "./labFleet";
 
 export const VOTERS = ["v1", "v2", "v3"];
 export const WORKERS = ["w1", "w2", "w3"];
+export const AGENT_LOG = `${LOG_DIR}/agent.log`;
 export const HOSTS = [...VOTERS, ...WORKERS];
 /** Of the first, second and third voter and worker. */
 const KINDS = ["systemd", "supervisord", "bare"];

@@ -93,7 +93,6 @@ export const SHARED: Record<string, Record<string, unknown>> = {
   "agent.paths": {
     BASE: names.BASE,
     LOG_DIR: names.LOG_DIR,
-    AGENT_LOG: names.AGENT_LOG,
     PYTHON: names.VENV_PYTHON,
     SECRET_ENV: names.SECRET_ENV,
     SERVICE: names.SERVICE,

@@ -2,12 +2,14 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LAUNCHD_LABEL, LAUNCHER, SERVICE } from "../../../components/host/names";
+import { LAUNCHD_LABEL, SERVICE } from "../../../components/host/names";
 import { renderService } from "../../../components/host/renderService";
 import { itUnless } from "../../skip";
 import { canRun } from "./tools";
 
 const KNOWN_DIFFERENCE = "Command /opt/ringrift-p2p/current/run is not executable";
+
+const LAUNCHER = "/opt/ringrift-p2p/current/run";
 
 describe("renderService", () => {
   it("has the start limits in the section where systemd reads them", () => {

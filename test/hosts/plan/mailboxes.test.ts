@@ -1,7 +1,7 @@
-import { renderNodes } from "../../components/fleet/nodes/renderNodes";
 import { loadInventory } from "../../../hosts/inventory";
 import { chooseMailboxes } from "../../../hosts/plan/mailboxes";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";
+import { renderNodes } from "../../components/fleet/nodes/renderNodes";
 
 const HOSTS = `
 p2p_voters: [v1, v2]

@@ -4,9 +4,9 @@ import { hasLogin } from "../../../../hosts/logins";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { textOf } from "../../../fleet/resources/secretText";
 import { type Feature } from "../../../fleet/run/hooks";
+import { type Task } from "../../../fleet/run/task";
 import { joinParts } from "../../../host/hostPart";
 import { guestPart, recordPart } from "./part";
-import { type Task } from "../../../fleet/run/task";
 
 export const urlCredentialsFeature: Feature = async ({ config, plan, previous }) => {
   const { selfProvisioning } = config;

@@ -31,8 +31,6 @@ export const shard = feature({
   return z.NEVER;
 });
 
-export type ShardSettings = NonNullable<z.output<typeof shard>>;
-
 export const shardSettings = {
   shard: shard.meta({
     description:

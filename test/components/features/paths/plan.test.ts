@@ -6,7 +6,6 @@ import {
 } from "../../../../components/features/paths/part";
 import { policyPart } from "../../../../components/features/tailnet/policy";
 import { planTunnels } from "../../../../components/features/tunnels/plan";
-import { renderNodes } from "../../fleet/nodes/renderNodes";
 import { sha256 } from "../../../../components/host/digest";
 import { NODES } from "../../../../components/host/forwarderNames";
 import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../../components/host/names";
@@ -14,6 +13,7 @@ import { renderActivate, renderPrepare, renderSecrets } from "../../../../compon
 import { listPythonFiles } from "../../../../components/host/sources";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/types";
+import { renderNodes } from "../../fleet/nodes/renderNodes";
 import { readPaths } from "../../fleet/settings/readers";
 
 const HOSTS: Record<string, string> = {

@@ -1,8 +1,8 @@
 import { planOutputs } from "../../../../components/fleet/run/outputs";
-import { renderNodes } from "./renderNodes";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type PlanOptions } from "../../../../hosts/plan/planFleet";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { renderNodes } from "./renderNodes";
 
 const paths = { inboundPort: 8779 };
 const TEXT = `

@@ -4,7 +4,7 @@ import {
   shardFaults,
   stacksOfHosts,
 } from "../../../../components/fleet/run/shard/parts";
-import { type ShardSettings } from "../../../../components/fleet/settings/features/shard";
+import { type FleetSettings } from "../../../../components/fleet/settings/fleetSettings";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { planOf } from "../../host/plans";
 
@@ -22,12 +22,14 @@ function fleet(names: readonly string[]): FleetPlan {
   };
 }
 
-const settings = (stacks: ShardSettings["stacks"], voters: string | null = null) => ({
+type Stacks = NonNullable<FleetSettings["shard"]>["stacks"];
+
+const settings = (stacks: Stacks, voters: string | null = null) => ({
   shard: { stacks, voters },
   monitoring: null,
   controller: undefined,
 });
-const place = (names: readonly string[], stacks: ShardSettings["stacks"]) =>
+const place = (names: readonly string[], stacks: Stacks) =>
   stacksOfHosts(fleet(names), settings(stacks), "prod");
 const THREE = { prod: [], "prod-2": [], "prod-3": [] };
 
