@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isSoak } from "../../../e2e/soak";
 import { eventually } from "../../../eventually";
 import { cleanUp, link, type Link } from "../paths/forwarders";
-import { isAt, type Member, relayed } from "./relayed";
+import { isAt, type Member, PATIENT, relayed } from "./relayed";
 import { stackServer } from "./stackServers";
 
 // Redis 7.0 closes a TLS connection ("bad length") when a message arrives while a write to a slow
@@ -30,7 +30,7 @@ beforeAll(async () => {
   const loginOf = (node: string) => server.loginOf(node, links.get(node)?.port);
   members = await relayed({
     brokers: { r1: { kind: "redis", loginOf } },
-    own: { holdSeconds: 9 },
+    own: PATIENT,
     handle: (request, response) => {
       if (request.url !== "/digest") return false;
       uploadsStarted += 1;
@@ -47,9 +47,6 @@ beforeAll(async () => {
       return true;
     },
   });
-  // For two seconds after its start, a forwarder may reject a signature's time, and a large body
-  // cannot be signed and sent again.
-  await sleep(2_000);
 });
 beforeEach(async () => {
   uploadsStarted = 0;

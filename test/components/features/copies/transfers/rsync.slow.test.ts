@@ -248,9 +248,10 @@ withRsync("over other paths", () => {
     const fetching = daemonOf(a).fetchesModel(toB.host, "--bwlimit=1000");
     await eventually(async () => (await a.status()).peers["b"]?.requests || undefined);
     await direct?.set("refuse");
+    tunnel?.upgraded.splice(0);
     await fetching;
-    const urls = tunnel?.requests.map(({ url }) => url) ?? [];
-    expect(urls.filter((url) => url.startsWith("/.p2p/transfers/"))).not.toEqual([]);
+    // The edge sees only ciphertext. Pings alone are far smaller.
+    expect(Buffer.concat(tunnel?.upgraded ?? []).length).toBeGreaterThan(200_000);
   });
 
   it("works both ways between nodes that can only dial out", async () => {
