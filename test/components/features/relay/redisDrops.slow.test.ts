@@ -30,7 +30,8 @@ beforeAll(async () => {
   const loginOf = (node: string) => server.loginOf(node, links.get(node)?.port);
   members = await relayed({
     brokers: { r1: { kind: "redis", loginOf } },
-    own: PATIENT,
+    // A TLS handshake has to wait behind the other uploads to a receiver that stalls.
+    own: { ...PATIENT, timeoutSeconds: 30 },
     handle: (request, response) => {
       if (request.url !== "/digest") return false;
       uploadsStarted += 1;
