@@ -5,6 +5,7 @@ import { counted } from "../components/fleet/common/amounts";
 import { type Finding, type Severity } from "../hosts/finding";
 import { type Inventory, loadInventory } from "../hosts/inventory";
 import { shownAction } from "../hosts/plan/selfManaged";
+import { shellWord } from "../hosts/shellWord";
 import { notes } from "./common/helpText";
 import { DEFAULT_INVENTORY, INVENTORY_ARGUMENT, readInventory } from "./common/inventoryFile";
 import { printJson, tableWidth } from "./common/terminal";
@@ -57,7 +58,7 @@ export function checkCommand(): Command {
 function withCommand(finding: Finding): Finding {
   const { file, hint } = finding;
   const isWhole = !hint?.startsWith("fleet ") || file === DEFAULT_INVENTORY || file === "-";
-  return isWhole ? finding : { ...finding, hint: `${hint} --file ${file}` };
+  return isWhole ? finding : { ...finding, hint: `${hint} --file ${shellWord(file)}` };
 }
 
 export function countFindings({ plan, findings }: Inventory): CheckSummary {

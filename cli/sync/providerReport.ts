@@ -1,5 +1,6 @@
 /** Renders the result of comparing the inventory with a provider's list, as text and as JSON. Pure. */
 
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { hostList } from "../../components/shared/hostList";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { renderHosts } from "../yamlEdit/newHosts";
@@ -120,6 +121,6 @@ export function nextStep(added: InstanceDecision["added"], isWritten: boolean): 
   if (added.size === 0) return "";
   if ([...added.values()].some((entry) => entry["p2p_enabled"] === "true"))
     return "new hosts are deployed once fleet trust has recorded their keys";
-  const hosts = isWritten && added.size <= SHOWN_HOSTS ? [...added.keys()].join(" ") : "HOSTS";
-  return `new hosts are switched off; ${isWritten ? "" : "after --write, "}to deploy them run: npx fleet enable ${hosts}`;
+  const hosts = isWritten && added.size <= SHOWN_HOSTS ? [...added.keys()] : ["HOSTS"];
+  return `new hosts are switched off; ${isWritten ? "" : "after --write, "}to deploy them run: ${commandLine({}, "enable", ...hosts)}`;
 }

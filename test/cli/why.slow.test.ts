@@ -342,7 +342,7 @@ describe("a host without a login", () => {
     forget(NAMES);
     expect(await why("w1")).toMatchObject({
       code: 1,
-      next: { command: "npx fleet outputs --format node --host w1" },
+      next: { command: "npx fleet why w1" },
     });
   });
 });

@@ -192,7 +192,7 @@ onLab("a commit with a fault that ends no process", () => {
 
   it("names an edit that waits for a restart, until the printed command has run", async () => {
     fleet.edit(["hosts", WORKER, "selfplay_enabled"], false);
-    expect(await run("up --yes --skip-preview")).toContain("npx fleet restart h1,h4 --stack lab");
+    expect(await run("up --yes --skip-preview")).toContain("npx fleet restart --stack lab h1,h4");
     expect(await run("status")).toMatch(/old value of hosts.h4.selfplay_enabled.*restart .*h1,h4/);
     expect(await run("restart h1,h4 --yes")).toMatch(/^0: /);
     expect(await run("status")).not.toContain("old value");

@@ -8,7 +8,7 @@ withoutWaiting();
 
 let stack: SimulatedStack;
 const advised = async (run: Promise<SimulatedRun>) =>
-  /npx fleet restart (\S+) --stack/.exec((await run).said)?.[1];
+  /npx fleet restart --stack \S+ (\S+)/.exec((await run).said)?.[1];
 
 beforeEach(async () => {
   stack = new SimulatedStack(["h1", "h2", "h3", "h4"]);

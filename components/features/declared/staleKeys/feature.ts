@@ -1,9 +1,9 @@
 /** Says which edits of the inventory wait for a restart. A run does not restart for them, because that would end jobs. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { shellWord } from "../../../../hosts/shellWord";
 import { type Notice, withAdvice } from "../../../fleet/conditions/notice";
 import { change } from "../../../fleet/conditions/step";
+import { commandLine } from "../../../fleet/next/commandLine";
 import { limitFor } from "../../../fleet/report/retry";
 import { isPlanned } from "../../../fleet/run/forecast";
 import { type Feature, type RunEnd } from "../../../fleet/run/hooks";
@@ -42,7 +42,11 @@ function noticesOf({ tasks, results }: RunEnd, all: readonly string[]): Notice[]
   const restartNotice = (some: typeof found, text: string): Notice[] => {
     const hosts = some.map(({ name }) => name).sort();
     if (hosts.length === 0) return [];
-    const command = `npx fleet restart ${shellWord(limitFor(hosts, all) ?? "")} --stack ${shellWord(pulumi.getStack())}`;
+    const command = commandLine(
+      { stack: pulumi.getStack() },
+      "restart",
+      limitFor(hosts, all) ?? "",
+    );
     const when = pulumi.runtime.isDryRun() ? " after up" : "";
     const names = hostList(hosts, SHOWN_HOSTS);
     const found: Notice = { light: "green", reason: `${names}: ${text}`, isShownByDeploy: true };
