@@ -1,7 +1,6 @@
 /** Finds the hosts that are missing from the inventory although our daemon may still run on them. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { isGoneWord } from "../../../hosts/status";
 import { type Facts } from "../../host/facts";
 import { matchesLimit } from "../common/limit";
 import { condition } from "../conditions/catalogue";
@@ -22,22 +21,12 @@ const INVENTORY_CUT = condition({
 /** The last run's output `hosts` says this about a host. */
 export interface LastHost {
   readonly state?: string;
-  readonly detail?: string;
-  readonly machine?: object | null;
   readonly deployed?: boolean;
 }
 
-/**
- * Returns whether our daemon was installed on a host. Outputs of older versions have no `deployed`; there, a host that
- * was ever probed counts unless it was left alone.
- */
+/** Returns whether our daemon was installed on a host. */
 export function wasDeployed(host: LastHost | undefined): boolean {
-  if (host === undefined) return false;
-  const { state = "", detail = "", machine, deployed } = host;
-  if (deployed !== undefined) return deployed;
-  if (state === "healthy") return true;
-  if (isGoneWord(detail.replace(/^status: /, ""))) return false;
-  return Boolean(machine) && state !== "absent" && state !== "blocked";
+  return host?.deployed ?? host?.state === "healthy";
 }
 
 /**

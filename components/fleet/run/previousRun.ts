@@ -6,7 +6,7 @@ import { type Debt } from "../conditions/outcome";
 import { type GuestsOutput } from "../state/guests";
 import { type IdentityState } from "../state/identity";
 import { lastDevices } from "../state/lastDevices";
-import { type LeaderState, leaderStateFromNodeConf } from "../state/leader";
+import { type LeaderState } from "../state/leader";
 import { type NetworkState } from "../state/network";
 import { type KnownNumbers } from "../state/nodes/numbers";
 import { type PlainOutputs } from "../state/outputs";
@@ -118,9 +118,8 @@ function lastVoterOutputs(stored: Partial<PlainOutputs>): VoterOutputs | undefin
 export const knownNumbers = (outputs: Outputs): FleetState => fleetState(readState(outputs));
 
 function fleetState(stored: Partial<PlainOutputs>): FleetState {
-  const { voters, identity, leftNumbers = [], nodeConf = {} } = stored;
+  const { voters, identity, leader, leftNumbers = [] } = stored;
   const nodes = Object.entries(stored.p2pDiscovery?.nodes ?? {});
   const numbers = Object.fromEntries(nodes.map(([host, { number }]) => [host, number]));
-  const leader = stored.leader ?? leaderStateFromNodeConf(nodeConf);
   return { numbers, voters, identity, leftNumbers, leader };
 }

@@ -38,14 +38,6 @@ export type LeaderState = Stored<typeof leaderState>;
 
 const NO_LEADER = { node: null, term: 0, stepsDown: false, pending: [], movedFrom: [] };
 
-/** Derives the state of a stack from before the output existed, from its hosts' node.conf. */
-export function leaderStateFromNodeConf(
-  nodeConf: Readonly<Record<string, string>>,
-): LeaderState | undefined {
-  const node = Object.keys(nodeConf).find((host) => hasFlag(nodeConf[host] ?? ""));
-  return node === undefined ? undefined : { ...NO_LEADER, node, term: 1 };
-}
-
 /** Returns whether this is the node.conf of a host with the coordinator flag. */
 export function hasFlag(nodeConf: string): boolean {
   return /^IS_COORDINATOR="true"$/m.test(nodeConf);

@@ -3,31 +3,38 @@
 import { DamagedState } from "../common/record";
 import { isMapping } from "../settings/kinds";
 import { hasTrait, OUTPUT_NAMES, type PlainOutputs, plainOutputs, SECRET_OUTPUTS } from "./outputs";
+import { upgradeState } from "./upgrade";
 
 type Name = keyof PlainOutputs;
 
 /**
- * Returns the named outputs, or all but the secret ones, without the keys that this version does not know.
+ * Returns the named outputs, or all but the secret ones, in today's shape, and without the keys that this version does not know.
  * @throws DamagedState if an output that a run depends on does not fit its schema
  */
 export function readState<Wanted extends Name = Name>(
   outputs: object,
   ...names: Wanted[]
 ): Partial<Pick<PlainOutputs, Wanted>> {
+  const read = <One extends Name>(name: One) => storedOutput(outputs, name);
   const entries = (names.length > 0 ? names : OUTPUT_NAMES).flatMap((name) => {
-    const stored: unknown = Reflect.get(outputs, name);
-    if (stored === undefined || stored === null) return [];
-    const { data, error } = parse(name, stored);
-    if (!error) return [[name, inOrderOf(stored, data)]];
-    if (hasTrait(name, "expendable")) return [];
-    const [first] = error.issues.map(
-      ({ path, message }) => `${[name, ...path].join(".")} (${message})`,
-    );
-    throw new DamagedState(
-      `the stack's state cannot be read at ${first}: it is damaged, or a newer version of p2p-fleet wrote it; upgrade the package, or restore the stack's state with pulumi stack import`,
-    );
+    const value = upgradeState(name, read);
+    return value === undefined ? [] : [[name, value]];
   });
   return Object.fromEntries(entries) as Partial<PlainOutputs>;
+}
+
+function storedOutput<One extends Name>(outputs: object, name: One): PlainOutputs[One] | undefined {
+  const stored: unknown = Reflect.get(outputs, name);
+  if (stored === undefined || stored === null) return undefined;
+  const { data, error } = parse(name, stored);
+  if (!error) return inOrderOf(stored, data) as PlainOutputs[One];
+  if (hasTrait(name, "expendable")) return undefined;
+  const [first] = error.issues.map(
+    ({ path, message }) => `${[name, ...path].join(".")} (${message})`,
+  );
+  throw new DamagedState(
+    `the stack's state cannot be read at ${first}: it is damaged, or a newer version of p2p-fleet wrote it; upgrade the package, or restore the stack's state with pulumi stack import`,
+  );
 }
 
 /** Returns the paths of the fields in a run's outputs that the next run would drop or refuse. */

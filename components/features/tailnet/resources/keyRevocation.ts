@@ -42,8 +42,7 @@ export class KeyRevocation {
     const written = config.selfProvisioning?.generation ?? config.startGeneration;
     // A pass of `fleet repair` keeps the recorded generation, because only a person can give start scripts new keys.
     const wanted = isUnattended() ? undefined : written;
-    // Versions before 0.9.0 recorded the generation only for guests, and kept it current only while they admitted any.
-    const recorded = tailnet.startGeneration ?? (guests?.client ? guests.generation : undefined);
+    const recorded = tailnet.startGeneration;
     this.generation = wanted ?? recorded ?? guests?.generation ?? 1;
     this.lastGeneration = recorded ?? this.generation;
     if (recorded === undefined && (wanted ?? 1) > 1 && tailnet.classKeys.length > 0) {

@@ -1,5 +1,6 @@
 import { type CommandDecision } from "../../../../components/fleet/conditions/commandDecision";
-import { assignLeader, leaderStateFromNodeConf } from "../../../../components/fleet/state/leader";
+import { assignLeader } from "../../../../components/fleet/state/leader";
+import { readState } from "../../../../components/fleet/state/read";
 import { type HandoverHost, planHandover } from "../../../../components/fleet/voters/handover";
 import { type TrustedFacts } from "../../../../components/fleet/voters/trustedFacts";
 import { type Facts } from "../../../../components/host/facts";
@@ -82,10 +83,8 @@ describe("the stack's memory of the leader", () => {
   });
 
   it("finds the leader of an older stack in its nodeConf, as one that cannot step down", () => {
-    const older = leaderStateFromNodeConf({
-      a: 'IS_COORDINATOR="false"\n',
-      b: 'IS_COORDINATOR="true"\n',
-    });
+    const nodeConf = { a: 'IS_COORDINATOR="false"\n', b: 'IS_COORDINATOR="true"\n' };
+    const older = readState({ nodeConf }, "leader").leader;
     expect(assignLeader("a", older)).toMatchObject({
       term: 2,
       pending: [{ host: "b", stepsDown: false }],
