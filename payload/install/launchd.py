@@ -6,20 +6,19 @@ which restarts the daemon, is the same on both systems. `run` records each step 
 
 from __future__ import annotations
 
-import json
 import os
 from typing import Any
 
 from node_folder import NodeFolder
 
-from agent import state
+from agent import state, upgrade
 from agent.journal import Run
 from agent.network import transfers
-from agent.paths import BASE, BIN, PYTHON, VENV
+from agent.paths import BASE, BIN
 from agent.phases import prepare as linux
 from agent.phases import secrets_files
-from agent.python import guards, runtime, runtime_build, wheels
-from agent.release import built_on, release, switching, upkeep
+from agent.python import guards, runtime_build, wheels
+from agent.release import built_on, switching, upkeep
 from agent.services import support
 from agent.source import doubled, next_source, source
 from agent.system import files, logins
@@ -30,7 +29,7 @@ def prepare(run: Run, folder: NodeFolder, programs: dict[str, str]) -> None:
     """Builds the new release, then installs its files. `programs` maps program names to paths."""
     python = dict(folder.prepare["python"], interpreter=programs["python3"], isMac=True)
     spec = dict(folder.prepare, python=python)
-    migrate_old_state(spec)
+    upgrade.upgrade_host(run, spec)
     logins.use(folder.logins())
     try:
         is_built = switching.recover(run, True) and build(run, spec)
@@ -98,22 +97,3 @@ def ensure_symlink(target: str, path: str) -> tuple[str, str] | None:
     files.remove_tree(path)
     os.symlink(target, path)
     return "absent or other", target
-
-
-def migrate_old_state(spec: dict[str, Any]) -> None:
-    """Migrates the state of installers up to version 0.5, so that an upgrade restarts nothing."""
-    host_state = state.load()
-    started, venv_key = host_state.pop("launchdStarted", {}), host_state.pop("launchdVenv", None)
-    for name in started.keys() & set(support.known()):
-        files.put(support.folder_of(name) + "/started.json", json.dumps({"digest": started[name]}))
-    # "node" is the daemon's job. If it was started, the current release is the last known good one.
-    if "node" in started:
-        host_state["good"] = release.current()
-    if venv_key and not host_state.get("venv") and os.path.exists(PYTHON):
-        wanted = runtime.Wanted(
-            dict(spec["python"], interpreter=venv_key[0]), spec["aiServicePath"]
-        )
-        record = runtime_build.new_record(wanted, runtime_build.inspect_python(wanted))
-        runtime.save(VENV, dict(record, digest=venv_key[2]))
-        host_state["venv"] = record["base"]
-    state.save(host_state)

@@ -1,6 +1,6 @@
 """The `prepare` phase: everything that does not restart the daemon."""
 import os
-from agent import state, written_by
+from agent import state, upgrade, written_by
 from agent.dry_start import programs
 from agent.facts import refusals, stale_keys
 from agent.journal import Run
@@ -23,8 +23,7 @@ def prepare(run, spec):
     logins.use(spec.get("logins", []))
     way_out = proxy.use_for_downloads(spec)
     try:
-        if "logins" in spec:
-            run.step("passwords", logins.scrub, spec)
+        upgrade.upgrade_host(run, spec)
         converge(run, spec)
         proxy.explain(run, way_out)
         if not spec.get("keepsStaged"):

@@ -137,24 +137,6 @@ def changed_packages(
     return local.changed(record["objects"], distributions.versions(record["searchPath"]))
 
 
-def adopt_objects(spec: dict[str, Any], ai_service: str) -> None:
-    """
-    Adds the checkout's packages to a record that an older agent wrote without them. It reads the
-    commit that runs, so a package that the fetched one changes is still installed again.
-    """
-    record, running = load(VENV), Wanted(spec, ai_service)
-    if "objects" not in record and record["lines"]:
-        with contextlib.suppress(Failed):
-            save(VENV, dict(record, objects=running.local(running.requirements()).objects()))
-
-
-def adopt_sources(wanted: Wanted) -> None:
-    """Adds the package sources to a record that an older agent wrote without them."""
-    record = load(VENV)
-    if "sources" not in record and wanted.spec.get("requirements"):
-        save(VENV, dict(record, sources=wanted.sources(wanted.requirements().lines)))
-
-
 def is_pending() -> bool:
     """Tells whether a new venv has been built on which the daemon has not yet run healthily."""
     is_waiting = os.path.exists(NEXT_VENV + VENV_RECORD) or os.path.isdir(PREVIOUS_VENV)

@@ -53,7 +53,6 @@ def converge(
     is known to work, which skips the slow import test. Returns False if there is no venv.
     """
     wanted = runtime.Wanted(spec, ai_service, reads_next_source=True)
-    runtime.adopt_objects(wanted.spec, ai_service)
     damaged = venv_damage.due_for_repair(VENV)
     if damaged:
         is_built = run.step("venv", replace_damaged, wanted, damaged, mirror)
@@ -66,7 +65,7 @@ def converge(
     run.step("CUDA libraries", cuda_links.converge, VENV, state.load()["searchPath"])
     changes = runtime.changes(wanted)
     if not changes:
-        keep_venv(wanted)
+        keep_venv()
     elif not run.step("new venv", build, wanted, changes, mirror):
         return True
     report_torch(run, wanted, ai_service)
@@ -87,11 +86,10 @@ def report_torch(run: Run, wanted: runtime.Wanted, ai_service: str) -> None:
         run.more["cannotTrain"] = True
 
 
-def keep_venv(wanted: runtime.Wanted) -> None:
+def keep_venv() -> None:
     """Keeps the active venv, which needs no change, and discards the next one."""
     runtime_switch.discard()
     downloads.discard()
-    runtime.adopt_sources(wanted)
 
 
 def inspect_python(wanted: runtime.Wanted) -> dict[str, Any]:

@@ -14,7 +14,7 @@ from unittest import mock
 from private import PAYLOAD, ROOT
 
 # isort: split
-from agent import state
+from agent import state, upgrade
 from agent.journal import Run
 from agent.paths import BASE, CURRENT, NEXT_VENV, PYTHON, STATE, VENV
 from agent.python import (
@@ -209,6 +209,7 @@ class Builds(unittest.TestCase):
         self.commit(texts)
         self.spec["requirements"] = {"file": "requirements.txt"}
         run, service = Run("prepare", "n1"), BASE + "/code/ai-service"
+        upgrade.upgrade_host(run, {"python": self.spec, "aiServicePath": service})
         runtime_build.converge(run, self.spec, service, None, lambda _: False)
         self.assertIsNone(run.error)
         is_built = runtime_switch.is_pending()
@@ -453,7 +454,7 @@ class Builds(unittest.TestCase):
         def install(*lines):
             python = dict(self.spec, requirements={"list": lines})
             spec = {"python": dict(python, isMac=True), "aiServicePath": ROOT, "source": None}
-            launchd.migrate_old_state(spec)
+            upgrade.upgrade_host(Run("prepare", "n1"), spec)
             with mock.patch.object(launchd.succession, "is_due", return_value=False):
                 return launchd.build(Run("prepare", "mac"), spec)
 
