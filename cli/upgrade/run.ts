@@ -6,7 +6,7 @@ import { isOlder } from "../../components/shared/version";
 import { foreground } from "../common/foreground";
 import { UsageError } from "../common/usageError";
 import { PULUMI_EXIT_CODE } from "../engine/recapLast";
-import { allowSource, NPMRC } from "../init/npmrc";
+import { allowSource, forbidFetching, NPMRC } from "../init/npmrc";
 import { allowUnbuiltPackages } from "../init/pnpm";
 import { stackForPulumi } from "../stack/choice";
 import { previewBriefly } from "./preview";
@@ -89,6 +89,7 @@ async function install(folder: string, wanted: string): Promise<number> {
   const manager = existsSync(join(folder, "pnpm-lock.yaml")) ? ["pnpm", "add"] : ["npm", "install"];
   if (manager[0] === "npm" && allowSource(folder, wanted))
     say(`${NPMRC} now lets npm 12 install from that source; commit it too`);
+  if (forbidFetching(folder)) say(`${NPMRC} now keeps npx from fetching packages; commit it too`);
   const workspace = manager[0] === "pnpm" ? allowUnbuiltPackages(folder) : undefined;
   if (workspace !== undefined)
     say(`${workspace} now lets pnpm 12 install the package; commit it too`);
