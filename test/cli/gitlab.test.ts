@@ -29,8 +29,9 @@ describe("fleet ci on GitLab", () => {
       });
     const first = await preview();
     expect(first).toMatchObject({ code: 1, stderr: "fleet: comment made in pull request 5\n" });
-    for (let id = 0; id < 99; id += 1) server.notes.unshift({ id, body: "another" });
-    server.notes.unshift({ id: 99, body: "> <!-- fleet:preview:prod -->" });
+    for (let id = 0; id < 99; id += 1)
+      server.notes.unshift({ id, body: "another", author: { id: 0 } });
+    server.notes.unshift({ id: 99, body: "> <!-- fleet:preview:prod -->", author: { id: 0 } });
     expect((await preview()).stderr).toBe("fleet: comment edited in pull request 5\n");
     rmSync(folder, { recursive: true });
     expect(server.writes).toEqual([

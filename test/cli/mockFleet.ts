@@ -136,7 +136,7 @@ export class MockFleet {
     rmSync(this.folder, { recursive: true });
   }
 
-  private serve(host: string, channel: ServerChannel, command: string): void {
+  serve(host: string, channel: ServerChannel, command: string): void {
     let stdin = "";
     channel.on("data", (chunk: Buffer) => (stdin += chunk.toString()));
     channel.on("end", () => {

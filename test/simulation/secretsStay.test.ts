@@ -76,7 +76,9 @@ describe("a state that 0.13.0 has written", () => {
     const stack = newStack();
     stack.edit("w1", { ssh_password: "planted-1", ssh_pass: "planted-2" });
     await stack.up();
-    const inputs = stack.outputs["inputs"] as { inventory: { hosts: Record<string, object> } };
+    const inputs = stack.outputs["inputs"] as unknown as {
+      inventory: { hosts: Record<string, object> };
+    };
     Object.assign(inputs.inventory.hosts["w1"] ?? {}, {
       ssh_password: digestOf("planted-1"),
       ssh_pass: "planted-2",

@@ -9,11 +9,12 @@ import { isSet } from "../../fleet/common/overrides";
 import { condition } from "../../fleet/conditions/catalogue";
 import { hold } from "../../fleet/conditions/hold";
 import { TRAINS } from "../../fleet/conditions/rolloutHolds";
-import { change, fixThenUp, type RunStep } from "../../fleet/conditions/step";
+import { change, fixThenUp } from "../../fleet/conditions/step";
 import { Deploys } from "../../fleet/deploys/deploys";
 import { type History } from "../../fleet/deploys/history";
 import { isNamedCommit } from "../../fleet/deploys/namedCommit";
 import { commandLine } from "../../fleet/next/commandLine";
+import { type NextStep } from "../../fleet/next/nextStep";
 import { stackName } from "../../fleet/resources/stackRun";
 import { holdTask } from "../../fleet/run/holdTask";
 import { type Feature } from "../../fleet/run/hooks";
@@ -48,7 +49,7 @@ export const withdrawnFeature: Feature = (start) => {
   const { config, previous } = start;
   const commit = config.source?.commit ?? null;
   if (isSet(SKIP_CHECKS) || isNamedCommit(commit)) return Promise.resolve({});
-  let steps: RunStep[] = [];
+  let steps: NextStep[] = [];
   return Promise.resolve({
     register(tasks) {
       const reports = hostReportsOf(start, tasks);
@@ -92,7 +93,7 @@ function whyWithdrawn(task: Task, commit: string | null, history: History): stri
 }
 
 /** Returns the step for a withdrawn pin. Its commit is the voters', because a pin reaches every host. */
-function stepsToPin(commit: string | null, fleet: History): RunStep[] {
+function stepsToPin(commit: string | null, fleet: History): NextStep[] {
   const wanted = fleet.last?.to.commit;
   if (!commit || !wanted || !fleet.isWithdrawnCode(commit)) return [];
   const deploy = (one: string): string => commandLine({ stack: stackName() }, "deploy", short(one));

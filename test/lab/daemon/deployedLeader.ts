@@ -69,8 +69,8 @@ async function goalOf(options: LeaderOptions, port: number): Promise<HostGoal> {
     [servicesFeature, faultsFeature, providerAccessFeature],
     run,
   );
-  const options = { ...features.forHosts(), config, token: null, inventory: null };
-  return makeGoals(plan, features.extend(options))[0]!;
+  const forGoals = { ...features.forHosts(), config, token: null, inventory: null };
+  return makeGoals(plan, features.extend(forGoals))[0]!;
 }
 
 export async function deployLeader(options: LeaderOptions): Promise<DeployedLeader> {
