@@ -7,7 +7,7 @@ import { planInventory } from "../../../components/fleet/resources/inventory";
 import { textOf } from "../../../components/fleet/resources/secretText";
 import { type Arguments, argumentSource } from "../../../components/fleet/resources/source";
 import { Fleet } from "../../../components/program/component";
-import { quietly, startStrictMocks } from "../mocks";
+import { IDENTITY_SECRET, quietly, startStrictMocks } from "../mocks";
 
 const HOST = { ssh_host: "192.0.2.1", ringrift_path: "/srv/r", p2p_enabled: true };
 const INVENTORY = { p2p_voters: ["h1"], hosts: { h1: HOST } };
@@ -62,12 +62,12 @@ describe("the arguments", () => {
 
 describe("Fleet", () => {
   const start = () => startStrictMocks((_, name, state) => ({ id: name, state }), true);
-  const args = { inventory: INVENTORY, probe: false };
+  const args = { inventory: INVENTORY, probe: false, identitySecret: IDENTITY_SECRET };
 
   it("has its outputs as properties, and names that differ from another fleet's", async () => {
     const registered = await start();
     const [a, b] = [new Fleet("a", args), new Fleet("b", args)];
-    expect(await textOf(a.peers.apply(String))).toBe("192.0.2.1:8770");
+    expect(await textOf(a.peers.apply(String))).toMatch(/^127\.[\d.]+:8770$/);
     expect(await b.outputs).toMatchObject({ voters: ["h1"] });
     await pulumi.runtime.disconnect();
     expect(registered.map(({ name }) => name)).toEqual(
