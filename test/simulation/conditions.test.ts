@@ -58,6 +58,7 @@ it("shows all holds of a host at once, each with its code and its remedy", async
 
 it("shortens a standing note, and keeps its whole text for --details and the JSON", async () => {
   const stack = new SimulatedStack(["h1"]);
+  stack.settings = { transfers: "off", ringrift: false };
   stack.hosts.moreFacts = (_, { service }) => ({ service: service && { ...service, boot: null } });
   await stack.up();
   const { recap, said } = await stack.up();

@@ -24,10 +24,10 @@ const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 const FILE = "Pulumi.prod.yaml";
 const [home, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), "deploy-"))];
 const repository = new Repository(join(folder, "r"));
-const OLD = repository.commit("Play the first game");
-repository.commit("Search two moves deeper");
-const NEW = repository.commit("Keep the best model");
-const TRIAL = repository.commit("Try another opening", "trial");
+const OLD = repository.change("Play the first game");
+repository.change("Search two moves deeper");
+const NEW = repository.change("Keep the best model");
+const TRIAL = repository.change("Try another opening", "trial");
 const fileWith = (commit: string) => `config:
   p2p:repair: on
   p2p:source:
@@ -296,7 +296,7 @@ it("does not refuse for a branch that only the file, or a host that is off, has"
 it("names a host that the inventory lacks, in the plan and in the verdict", async () => {
   delete stack.entries["h5"];
   const { plan, recap } = await run();
-  expect(plan).toMatch(/1 host to leave\.\n[^]*\nCannot be undone:\n {2}h5: leaves the fleet/);
+  expect(plan).toMatch(/1 host to leave\.\n[^]*\nCannot be undone:\n {2}h5:\s+leaves the fleet/);
   expect(recap).toContain("Left the fleet: h5.");
 });
 

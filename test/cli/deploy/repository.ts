@@ -1,7 +1,8 @@
 /** A Git repository with a main branch, for the tests of `fleet deploy`. */
 
 import { execFileSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 
 /** With these, a commit has the same ID on every machine. */
 const FIXED = Object.fromEntries(
@@ -21,6 +22,14 @@ export class Repository {
   git(...args: string[]): string {
     const env = { PATH: process.env["PATH"], GIT_CONFIG_NOSYSTEM: "1", ...FIXED };
     return execFileSync("git", args, { cwd: this.folder, env, encoding: "utf8" }).trim();
+  }
+
+  /** Adds a commit that changes the daemon's code. @returns its ID */
+  change(subject: string, branch?: string): string {
+    mkdirSync(join(this.folder, "ai-service"), { recursive: true });
+    writeFileSync(join(this.folder, "ai-service", "daemon.py"), subject);
+    this.git("add", "ai-service");
+    return this.commit(subject, branch);
   }
 
   /** Adds a commit to a branch, which starts at main if it is new. @returns its ID */

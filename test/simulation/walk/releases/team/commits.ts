@@ -48,6 +48,8 @@ export class Commits {
       url,
       create: () => Promise.resolve(undefined),
       commitOf: (ref: string) => Promise.resolve(this.find(ref)),
+      commitsStartingWith: (digits: string) =>
+        Promise.resolve(digits.length < 4 ? [] : this.all.filter((id) => id.startsWith(digits))),
       mainBranch: () => Promise.resolve("main"),
       log: (from: string, to: string) => Promise.resolve(log(from, to)),
       list: (commit: string) => Promise.resolve(this.listing(commit)),
