@@ -22,8 +22,8 @@ const status = (...args: string[]) => run([process.execPath, ...FLEET, ...args],
 const pathOf = (name: string): string => join(hosts.folder, name);
 const read = (name: string): string => readFileSync(pathOf(name), "utf8");
 const headlineOf = (page: string): string => /<h1.*<\/h1>/.exec(page)?.[0] ?? "";
-const pageOf = (some: readonly ExampleHost[], at = new Date()): string =>
-  renderPage(exampleStatus(some), at);
+const pageOf = (some: readonly ExampleHost[]): string =>
+  renderPage(exampleStatus(some), new Date());
 
 beforeAll(async () => {
   await hosts.start();
@@ -67,9 +67,15 @@ it("shows a failed pass of --watch, and goes on", async () => {
   }
 }, 200_000);
 
-it("is amber for a worker that is only starting, and red without a leader", () => {
-  const starting = exampleStatus([{ host: "hetzner-1" }, { host: "w1", state: "STARTING" }]);
-  expect(headlineOf(renderPage(starting, new Date()))).toMatch(/"warn">1 problem will mend itself/);
+it("is amber for a worker that is only starting", async () => {
+  const { at, service } = healthy("w1");
+  const started = service && { ...service, startedAt: Math.floor(Date.parse(at) / 1000) };
+  hosts.change("w1", { service: started, port: [], health: null, status: null });
+  await status("--html", "starting.html");
+  expect(headlineOf(read("starting.html"))).toMatch(/"warn">1 problem will mend itself/);
+});
+
+it("is red without a leader", () => {
   const well = exampleStatus([{ host: "hetzner-1" }]);
   const leader = well.leader && { ...well.leader, state: "none" as const, leaders: [] };
   expect(headlineOf(renderPage({ ...well, leader }, new Date()))).toMatch(/"ill">.*nobody leads/);
@@ -108,7 +114,9 @@ describeUnless(!CHROMIUM && "there is no Chromium")("in a browser", () => {
     )[0];
 
   it("says how old it is, and is no longer green then", () => {
-    const page = pageOf([{ host: "hetzner-1" }], new Date(Date.now() - 9.5 * 3_600_000));
+    const { hosts: one, voters } = exampleStatus([{ host: "hetzner-1" }]);
+    const at = new Date(Date.now() - 9.5 * 3_600_000);
+    const page = renderPage({ hosts: one, voters, tunnels: null }, at);
     expect(measure(page)?.headline).toMatch(/class="warn".*>This page is 9 hours old\. OK: /);
   });
 
