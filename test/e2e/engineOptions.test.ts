@@ -93,6 +93,7 @@ it("changes no host in a refresh that runs the program", async () => {
 
 it("uninstalls by a saved plan, and then contacts no host in a destroy that runs the program", async () => {
   const plan = join(stack.folder, "plan.json");
+  await stack.mustUp();
   stack.config["p2p:state"] = "absent";
   expect(await stack.pulumi("preview", "--save-plan", plan)).toMatchObject({ code: 0 });
   await stack.mustUp("--plan", plan);

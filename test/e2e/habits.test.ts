@@ -129,6 +129,6 @@ it("refuses a destroy while an uninstall is deferred, and allows it afterwards",
   await cli.must("destroy --yes --skip-preview");
   expect([await cli.urns(), [...project.things().keys()]]).toEqual([
     [],
-    ["policy", "device box-h1"],
+    ["policy", "device laptop", "device box-h1"],
   ]);
 });

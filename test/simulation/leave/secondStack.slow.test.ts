@@ -2,7 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { withConnectionPool, withSsh } from "../../../components/host/sshConnector";
+import { sshConnector, withConnectionPool, withSsh } from "../../../components/host/sshConnector";
 import { fleet } from "../../cli/inProcess";
 import { withoutWaiting } from "../stack";
 import { runCommand, writePulumi } from "../walk/commands";
@@ -113,6 +113,7 @@ it("lets fleet restart reach a host only from its own stack, also under a new na
   writeFileSync(join(world.folder, "Pulumi.staging.yaml"), "config: {}\n");
   jest.mocked(withSsh).mockImplementation((work) => work(prod.hosts));
   jest.mocked(withConnectionPool).mockImplementation((work) => work());
+  jest.mocked(sshConnector).mockReturnValue(prod.hosts);
   const restart = async () => {
     prod.connect();
     world.caller = { fleet: "prod", started: prod.hosts.started, mayChange: () => true };
