@@ -65,7 +65,7 @@ export function printErrors(findings: readonly Finding[], file: string): void {
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const many = errors === 1 ? "1 error" : `${errors} errors`;
   if (errors > 0)
-    process.stderr.write(`${many} in ${file}: ${commandLine({ file }, "check")} lists them\n`);
+    process.stderr.write(`${many} in ${file}: ${commandLine({}, "check", file)} lists them\n`);
 }
 
 /** Checks and plans an inventory. If it is unusable, prints its errors, sets exit code 1, and returns undefined. */

@@ -105,7 +105,7 @@ export class HostSelection {
       );
     for (const { name, action } of shardPlan.hosts.values())
       if (action === "refused" && matchesLimit(name, wanted))
-        tell(name, `left out, because its entry has errors: ${commandLine({ file }, "check")}`);
+        tell(name, `left out, because its entry has errors: ${commandLine({}, "check", file)}`);
     const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
     return new HostSelection(plan, settings, chosen, shardPlan, stack);
   }

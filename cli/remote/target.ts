@@ -59,7 +59,7 @@ export function findTargets(
     if (!connection)
       throw new UsageError(
         `${name}: ${file} does not say how to reach it`,
-        commandLine({ file }, "check"),
+        commandLine({}, "check", file),
       );
     const host = plan.hosts.get(name);
     return { name, isVoter: host?.action === "deploy" && host.voter, connection };

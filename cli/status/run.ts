@@ -122,7 +122,7 @@ function subjectWith(name: string, options: StatusOptions): Subject {
   const { file } = subject.context;
   const hosts = subject.inventory.plan?.hosts;
   if (!hosts)
-    throw new UsageError(`${missing}, and ${file} cannot be used`, commandLine({ file }, "check"));
+    throw new UsageError(`${missing}, and ${file} cannot be used`, commandLine({}, "check", file));
   if (hosts.has(name)) return subject;
   const { hint = "npx fleet plan lists the hosts" } = suggestFrom([...hosts.keys()])(name);
   throw new UsageError(`${missing}, and not a host of ${file}`, hint);

@@ -1,7 +1,8 @@
 /** Chooses the steps with which a plan ends. Pure. */
 
 import { type ChangePlan } from "../common/planTypes";
-import { TOPICS } from "../conditions/step";
+import { UNREACHABLE } from "../conditions/probe";
+import { TOPICS, byHand } from "../conditions/step";
 import { commandLine } from "../next/commandLine";
 import { type NextStep } from "../next/nextStep";
 import { type RunRecap } from "../report/commits";
@@ -11,9 +12,7 @@ import { summarizePlan } from "./text";
 export function errorSteps({ errors = [] }: ChangePlan, stack: string | undefined): NextStep[] {
   if (errors.length === 0) return [];
   const advice = "Correct the errors in the inventory, and check it again";
-  return [
-    { advice, command: commandLine({ stack }, "check"), effect: "manual", urgency: "leader" },
-  ];
+  return [byHand(advice, commandLine({ stack }, "check"), "leader")];
 }
 
 /**
@@ -33,7 +32,7 @@ export function planSteps(
     return [...ofErrors, ...stepsOf(recap, caller)];
   const apply = { advice, up: { stack, limit }, effect: "changes", urgency: "code" } as const;
   // What the hosts that have to wait need afterwards, the recap of that `up` says.
-  const others = steps.filter(({ up }) => !up);
+  const others = steps.filter(({ up, topic }) => !up && topic !== UNREACHABLE.code);
   return stepsOf({ ...recap, steps: [...precautionSteps(plan), ...others, apply] }, caller);
 }
 
