@@ -3,10 +3,10 @@
 import { Command } from "commander";
 import { splitPatterns } from "../components/fleet/common/limit";
 import { DEFAULT_POLICY } from "../components/fleet/settings/policy";
-import { notes } from "./common/helpText";
-import { positive } from "./common/positive";
-import { type InventoryOptions } from "./remote/target";
-import { inventoryOption, stackOption } from "./stack/settings";
+import { notes } from "./shared/options/helpText";
+import { positive } from "./shared/options/positive";
+import { type InventoryOptions } from "./shared/remote/target";
+import { inventoryOption, stackOption } from "./shared/stack/settings";
 
 interface ExecOptions extends InventoryOptions {
   readonly parallel: string;
@@ -37,10 +37,10 @@ export function execCommand(): Command {
       const parallel = positive("--parallel", options.parallel);
       const timeout =
         options.timeout === undefined ? undefined : positive("--timeout", options.timeout) * 1000;
-      const { findTargets } = await import("./remote/target");
+      const { findTargets } = await import("./shared/remote/target");
       const targets = findTargets(splitPatterns(pattern), options);
       if (!targets) return;
-      const { runEverywhere } = await import("./remote/everywhere");
+      const { runEverywhere } = await import("./shared/remote/everywhere");
       const json = options.json === true;
       const run = { command: words.join(" "), parallel, timeout, json, mayBeData: true };
       process.exitCode = await runEverywhere(targets, run);

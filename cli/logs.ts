@@ -3,11 +3,11 @@
 import { Command } from "commander";
 import { splitPatterns } from "../components/fleet/common/limit";
 import { isServiceName, NAME_RULE } from "../components/host/serviceNames";
-import { notes } from "./common/helpText";
-import { positive } from "./common/positive";
-import { UsageError } from "./common/usageError";
-import { type InventoryOptions } from "./remote/target";
-import { inventoryOption, stackOption } from "./stack/settings";
+import { notes } from "./shared/options/helpText";
+import { positive } from "./shared/options/positive";
+import { type InventoryOptions } from "./shared/remote/target";
+import { inventoryOption, stackOption } from "./shared/stack/settings";
+import { UsageError } from "./shared/terminal/usageError";
 
 interface LogsOptions extends InventoryOptions {
   readonly lines: string;
@@ -41,13 +41,13 @@ export function logsCommand(): Command {
         if (service !== undefined && !isServiceName(service))
           throw new UsageError(`--service: expected ${NAME_RULE}, got ${JSON.stringify(service)}`);
         const count = positive("--lines", lines);
-        const { findTarget, findTargets } = await import("./remote/target");
+        const { findTarget, findTargets } = await import("./shared/remote/target");
         const { logsText } = await import("../components/host/operatorText");
         const command = logsText(count, follow, service);
         if (/[*?,]/.test(pattern)) {
           const targets = findTargets(splitPatterns(pattern), options);
           if (!targets) return;
-          const { runEverywhere } = await import("./remote/everywhere");
+          const { runEverywhere } = await import("./shared/remote/everywhere");
           // Following needs a connection to every host at once.
           const parallel = follow ? targets.hosts.length : 64;
           const run = { command, parallel, timeout: undefined, json: false, follow };
@@ -56,8 +56,8 @@ export function logsCommand(): Command {
         }
         const target = findTarget(pattern, options);
         if (!target) return;
-        const { runSsh } = await import("./remote/sshClient");
-        const { RemoteOutput } = await import("./remote/hostOutput");
+        const { runSsh } = await import("./shared/remote/sshClient");
+        const { RemoteOutput } = await import("./shared/remote/hostOutput");
         const output = new RemoteOutput("", (stream, text) => process[stream].write(text), true);
         process.exitCode = await runSsh(target, command, output);
         output.end();

@@ -4,42 +4,46 @@ import { Command, CommanderError } from "commander";
 import { DamagedState } from "../components/fleet/common/record";
 import { whyUnreadable } from "../hosts/unreadable";
 import { version } from "../package.json";
-import { checkCommand } from "./check";
+import { checkCommand } from "./check/command";
 import { ciCommand } from "./ci/command";
-import { notes } from "./common/helpText";
-import { withOverrideOptions } from "./common/overrideOptions";
-import { withProgressLines } from "./common/progress";
-import { UsageError } from "./common/usageError";
 import { completeCommand, completionCommand } from "./completion/command";
-import { convergeCommand } from "./converge";
 import { deployCommand } from "./deploy/command";
 import { destroyCommand } from "./destroy/command";
 import { diffCommand } from "./diff/command";
 import { doctorCommand } from "./doctor/command";
+import { drainCommand } from "./drain/command";
 import { enableCommand } from "./enable/command";
 import { execCommand } from "./exec";
 import { importCommand } from "./import/command";
 import { initCommand } from "./init/command";
-import { installCommand } from "./install";
+import { installCommand } from "./install/command";
 import { labCommand } from "./lab/command";
 import { leaderCommand } from "./leader/command";
 import { logsCommand } from "./logs";
-import { drainCommand, restartCommand, rollbackCommand } from "./operate/command";
 import { orphansCommand } from "./orphans/command";
-import { outputsCommand } from "./outputs";
+import { outputsCommand } from "./outputs/command";
 import { pinCommand } from "./pin/command";
-import { planCommand } from "./plan";
+import { planCommand } from "./plan/command";
+import { previewCommand } from "./preview";
 import { pruneCommand } from "./prune/command";
 import { repairCommand } from "./repair/command";
+import { restartCommand } from "./restart/command";
+import { rollbackCommand } from "./rollback/command";
+import { type RunDeploy } from "./rollback/ending";
 import { secretsCommand } from "./secrets/command";
+import { notes } from "./shared/options/helpText";
+import { withOverrideOptions } from "./shared/options/overrideOptions";
+import { clearCommandCaches } from "./shared/stack/commandCache";
+import { withProgressLines } from "./shared/terminal/progress";
+import { UsageError } from "./shared/terminal/usageError";
 import { silenceCommand } from "./silence/command";
 import { sshCommand } from "./ssh";
-import { clearCommandCaches } from "./stack/commandCache";
 import { statusCommand } from "./status/command";
 import { syncCommand } from "./sync/command";
 import { trustCommand } from "./trust/command";
+import { upCommand } from "./up";
 import { upgradeCommand } from "./upgrade/command";
-import { whyCommand } from "./why/command";
+import { whyCommand } from "./why";
 
 const WRONG_USAGE = 2;
 /** These commands can wait for minutes. */
@@ -53,6 +57,10 @@ const REMOVE_HOST =
 /** Users try these words as commands, but hosts come and go by edits of the inventory. */
 const EDITS = new Map(Object.entries({ add: ADD_HOST, remove: REMOVE_HOST, retire: REMOVE_HOST }));
 
+/** A rollback ends with a deploy where hosts lack the earlier release. Commands do not import each other. */
+const runDeploy: RunDeploy = async (commit, options) =>
+  (await import("./deploy/run")).deployWithResult(commit, options);
+
 /** Builds the command. The help lists each subcommand under the group above it. */
 export function fleetCommand(): Command {
   const program = new Command("fleet")
@@ -64,16 +72,10 @@ export function fleetCommand(): Command {
     .addCommand(statusCommand().summary("Show problems, and the state and commit of each host."))
     .addCommand(whyCommand().summary("Explain one host, and name the next command."))
     .addCommand(logsCommand().summary("Print or follow the hosts' logs."))
-    .addCommand(
-      withOverrideOptions(convergeCommand("preview")).summary("Show what up would change."),
-    )
-    .addCommand(
-      withOverrideOptions(convergeCommand("up")).summary(
-        "Make every host what the inventory and the settings say.",
-      ),
-    )
+    .addCommand(previewCommand().summary("Show what up would change."))
+    .addCommand(upCommand().summary("Make every host what the inventory and the settings say."))
     .addCommand(withOverrideOptions(deployCommand()).summary("Ship a branch, a tag or a commit."))
-    .addCommand(rollbackCommand().summary("Take the last deploy back."))
+    .addCommand(rollbackCommand(runDeploy).summary("Take the last deploy back."))
     .commandsGroup("Work on hosts:")
     .addCommand(sshCommand().summary("Log in to a host."))
     .addCommand(execCommand().summary("Run a command on many hosts."))

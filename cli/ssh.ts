@@ -1,9 +1,9 @@
 /** `fleet ssh` logs in to a host with the settings of its inventory entry. */
 
 import { Command } from "commander";
-import { notes } from "./common/helpText";
-import { type InventoryOptions } from "./remote/target";
-import { inventoryOption, stackOption } from "./stack/settings";
+import { notes } from "./shared/options/helpText";
+import { type InventoryOptions } from "./shared/remote/target";
+import { inventoryOption, stackOption } from "./shared/stack/settings";
 
 export function sshCommand(): Command {
   return new Command("ssh")
@@ -21,10 +21,10 @@ export function sshCommand(): Command {
       ),
     )
     .action(async (host: string, [first, ...rest]: string[], options: InventoryOptions) => {
-      const { findTarget } = await import("./remote/target");
+      const { findTarget } = await import("./shared/remote/target");
       const target = findTarget(host, options);
       if (!target) return;
-      const { runSsh } = await import("./remote/sshClient");
+      const { runSsh } = await import("./shared/remote/sshClient");
       // Like with exec, the command may follow `--`.
       const words = first === undefined || first === "--" ? rest : [first, ...rest];
       process.exitCode = await runSsh(target, words.length > 0 ? words.join(" ") : undefined);

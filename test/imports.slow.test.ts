@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { fleetCommand } from "../cli/main";
 import { importedNames } from "../components/host/packPython";
 import { listPythonFiles, readSource } from "../components/host/sources";
 
@@ -139,16 +140,30 @@ describe("imports", () => {
     expect(upward).toEqual([]);
   });
 
-  it("has no cycle between the folders of cli/, at whose top are only commands", () => {
-    const folders = folderImports(/^cli\/([^/]+)/);
-    expect(folders.get("deploy")).toContain("common");
-    expect(findCircle(folders)).toBeUndefined();
+  it("gives each command one entry of cli/, which imports no other command", () => {
+    // Shells call the hidden command `complete`, which belongs to `completion`.
+    const commands = fleetCommand().commands.map((command) => command.name());
+    const entries = readdirSync(join(ROOT, "cli")).map((name) => name.replace(/\.ts$/, ""));
+    expect([...entries, "complete"].sort()).toEqual(
+      [...commands, "README.md", "main", "shared"].sort(),
+    );
 
-    const importers = (file: string) =>
-      [...folders].filter(([, imported]) => imported.includes(file)).map(([own]) => own);
-    const commands = [...folders.keys()].filter((one) => one.endsWith(".ts") && one !== "main.ts");
-    expect(commands).toContain("logs.ts");
-    expect(commands.filter((file) => !importers(file).includes("main.ts"))).toEqual([]);
+    // Like main.ts, the tour is an entry point that runs commands.
+    const folders = folderImports(/^cli\/(?!main\.ts|lab\/tour\/)([^/]+)/);
+    expect(folders.get("deploy")).toEqual(["shared"]);
+    const sideways = [...folders].flatMap(([own, imported]) =>
+      imported.filter((other) => other !== "shared").map((other) => `${own} imports ${other}`),
+    );
+    expect(sideways).toEqual([]);
+  });
+
+  it("has no cycle between the folders that commands share, which cli/README.md lists", () => {
+    const folders = folderImports(/^cli\/shared\/([^/]+)/);
+    expect(folders.get("stack")).toContain("terminal");
+    expect(findCircle(folders)).toBeUndefined();
+    const page = readFileSync(join(ROOT, "cli/README.md"), "utf8");
+    const listed = [...page.matchAll(/^\| `(\w+)\/`/gm)].map(([, folder]) => folder);
+    expect(listed.sort()).toEqual(readdirSync(join(ROOT, "cli/shared")).sort());
   });
 });
 

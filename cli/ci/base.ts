@@ -1,7 +1,7 @@
 /** Finds the commit that a pull request's changes are compared with. */
 
 import { readFileSync } from "node:fs";
-import { findCommit, git } from "../diff/commit";
+import { findCommit, git } from "../shared/comparison/commit";
 
 /** Returns the commit; null if this clone does not have it, and undefined outside a pull request. */
 export function baseOfRequest(env: NodeJS.ProcessEnv): string | null | undefined {

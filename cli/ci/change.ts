@@ -4,13 +4,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { programFiles } from "../../components/features/repair/programDigest";
 import { projectRoot } from "../../components/shared/projectRoot";
-import { readInventory } from "../common/inventoryFile";
-import { UsageError } from "../common/usageError";
-import { projectFolder } from "../diff/commit";
-import { compareWith, differenceText } from "../diff/run";
-import { withoutPlaceholders } from "../diff/secrets";
-import { Sides, UnplannedError, WORKING_TREE } from "../diff/sides";
-import { sourcesOf } from "../diff/sources";
+import { projectFolder } from "../shared/comparison/commit";
+import { compareWith, differenceText } from "../shared/comparison/compare";
+import { withoutPlaceholders } from "../shared/comparison/secrets";
+import { Sides, UnplannedError, WORKING_TREE } from "../shared/comparison/sides";
+import { sourcesOf } from "../shared/comparison/sources";
+import { readInventory } from "../shared/inventory/inventoryFile";
+import { UsageError } from "../shared/terminal/usageError";
 
 export interface CheckedChange {
   readonly text: string;

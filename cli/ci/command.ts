@@ -1,8 +1,8 @@
 /** `fleet ci` has the steps of a pipeline, so that the pipeline's YAML contains no logic. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
-import { applyLimit, limitOption, type LimitOptions } from "../common/limitOption";
+import { notes } from "../shared/options/helpText";
+import { applyLimit, limitOption, type LimitOptions } from "../shared/options/limitOption";
 import { type GuardOptions } from "./guard";
 import { type CheckOptions, type CiOptions, type PreviewOptions } from "./run";
 

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { UsageError } from "../common/usageError";
+import { UsageError } from "../shared/terminal/usageError";
 import { type Api, ask, type CiJob, findFirst, type Forge } from "./forge";
 import { ownAccount } from "./githubAccount";
 import { gitHubDeployment, type Sender } from "./githubDeployment";

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { UsageError } from "../common/usageError";
+import { UsageError } from "../shared/terminal/usageError";
 import { type Api, ask, askFor, type CiJob, findFirst, type Forge } from "./forge";
 
 interface Authored {

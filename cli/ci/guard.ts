@@ -2,7 +2,7 @@
 
 import { appendFileSync } from "node:fs";
 import { inline } from "../../components/shared/markdownText";
-import { UsageError } from "../common/usageError";
+import { UsageError } from "../shared/terminal/usageError";
 import { type CiJob, ForgeError } from "./forge";
 import { forgeOf } from "./forgeOf";
 

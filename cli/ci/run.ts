@@ -11,13 +11,12 @@ import { engineEnvironment } from "../../components/fleet/common/engineCommand";
 import { withOtherSteps } from "../../components/fleet/plan/steps";
 import { inline } from "../../components/shared/markdownText";
 import { projectRoot } from "../../components/shared/projectRoot";
-import { foreground } from "../common/foreground";
-import { UsageError } from "../common/usageError";
-import { recapOf } from "../engine/recapLast";
-import { tellOfPreview } from "../monitors/tellPreview";
-import { ESC_OPTIONAL } from "../stack/mistakes";
-import { choosePulumi, runPulumi } from "../stack/pulumi";
-import { withFleetTarget } from "../targets/arguments";
+import { withFleetTarget } from "../shared/pulumiRuns/fleetTarget";
+import { recapOf } from "../shared/pulumiRuns/recapLast";
+import { ESC_OPTIONAL } from "../shared/stack/mistakes";
+import { choosePulumi, runPulumi } from "../shared/stack/pulumi";
+import { foreground } from "../shared/terminal/foreground";
+import { UsageError } from "../shared/terminal/usageError";
 import { baseOfRequest } from "./base";
 import { checkChange } from "./change";
 import { readSteps, recordTo } from "./events";
@@ -34,6 +33,7 @@ import {
 } from "./markdown";
 import { forReaders, JobLog } from "./privacy";
 import { sinceReview } from "./review";
+import { tellOfPreview } from "./tellPreview";
 
 export interface CiOptions {
   readonly stack: string;

@@ -1,7 +1,7 @@
 /** Defines `fleet completion`, and the hidden command that its scripts call. */
 
 import { Argument, Command } from "commander";
-import { glossary, notes } from "../common/helpText";
+import { glossary, notes } from "../shared/options/helpText";
 
 const SETUP = {
   bash: "source <(fleet completion bash)",

@@ -2,8 +2,8 @@
 
 import * as tab from "@bomb.sh/tab";
 import { type Command, Option } from "commander";
-import { stackNames } from "../stack/choice";
-import { hostNames } from "./hostNames";
+import { stackNames } from "../shared/stack/choice";
+import { hostNames } from "../shared/stack/hostNames";
 import { OWN_SCRIPTS } from "./scripts";
 
 export function printScript(shell: string): void {

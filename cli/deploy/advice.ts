@@ -15,8 +15,8 @@ import { type Action, type NextStep } from "../../components/fleet/next/nextStep
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Repetition, stepsOf } from "../../components/fleet/report/steps";
 import { isCommitId } from "../../components/host/facts/deploys";
-import { nameHosts } from "../control/hostSteps";
-import { type MacResult, macStep } from "../mac/turn";
+import { type MacResult, macStep } from "../shared/mac/turn";
+import { nameHosts } from "../shared/restarts/hostSteps";
 import { busyCanaries, type Deployment, type Ending, scopeOf } from "./deployment";
 import { short } from "./lines";
 import { waitStepFromNow } from "./waitText";

@@ -1,9 +1,9 @@
 /** `fleet deploy` ships a branch, a tag or a commit. */
 
 import { Command } from "commander";
-import { forOption } from "../common/forOption";
-import { notes } from "../common/helpText";
-import { limitOption } from "../common/limitOption";
+import { forOption } from "../shared/options/forOption";
+import { notes } from "../shared/options/helpText";
+import { limitOption } from "../shared/options/limitOption";
 import { type DeployOptions } from "./run";
 
 export function deployCommand(): Command {

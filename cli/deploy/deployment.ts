@@ -11,7 +11,7 @@ import { type PlanEntry } from "../../components/fleet/common/planTypes";
 import { type CommandScope } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type HostCommit, type RunRecap } from "../../components/fleet/report/commits";
-import { type MacResult } from "../mac/turn";
+import { type MacResult } from "../shared/mac/turn";
 import { type TargetCommit } from "./repository";
 
 export interface Deployment {

@@ -5,10 +5,10 @@
  */
 
 import { hostList } from "../../components/shared/hostList";
-import { UsageError } from "../common/usageError";
-import { deploysIn, refuseIfOvertaken } from "../control/fleetDeploys";
-import { HostSelection } from "../control/hostSelection";
-import { NETWORK } from "../stack/mistakes";
+import { deploysIn, refuseIfOvertaken } from "../shared/restarts/fleetDeploys";
+import { HostSelection } from "../shared/restarts/hostSelection";
+import { NETWORK } from "../shared/stack/mistakes";
+import { UsageError } from "../shared/terminal/usageError";
 import { tell } from "./lines";
 
 /**

@@ -12,17 +12,17 @@ import { planLines } from "../../components/fleet/plan/text";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { FREE_CANARY_VARIABLE } from "../../components/fleet/rollout/freeCanary";
 import { suggestFrom } from "../../hosts/suggestions";
-import { tableWidth } from "../common/terminal";
-import { UsageError } from "../common/usageError";
-import { hostNames } from "../completion/hostNames";
-import { interruptibly } from "../control/approval";
-import { INTERRUPTED } from "../control/results";
+import { preview } from "../shared/pulumiRuns/recordedRun";
+import { interruptibly } from "../shared/restarts/approval";
+import { INTERRUPTED } from "../shared/restarts/results";
+import { hostNames } from "../shared/stack/hostNames";
+import { type SourcePin, withCommit } from "../shared/stack/sourcePin";
+import { tableWidth } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
 import { busyCanaries, type Deployment, scopeOf } from "./deployment";
-import { preview } from "./engine";
 import { historyLines, mayTakeBack, type Replaced, runningCommits } from "./history";
 import { tell } from "./lines";
 import { type Compare } from "./repository";
-import { type SourcePin, withCommit } from "./sourcePin";
 import { busyLines } from "./waitText";
 
 interface PlanRequest {

@@ -8,7 +8,7 @@ import { lightOf } from "../../components/fleet/report/report";
 import { describeTimes } from "../../components/fleet/run/progress";
 import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
-import { type MacResult } from "../mac/turn";
+import { type MacResult } from "../shared/mac/turn";
 import { type Deployment, type Ending, hasArrived, hostsOn } from "./deployment";
 import { problemsOf, short, titleOf } from "./lines";
 

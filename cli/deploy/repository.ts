@@ -3,8 +3,8 @@
 import { Clone, FULL_ID, type GitRunner } from "../../components/shared/gitClone";
 import { singleLine } from "../../components/shared/untrusted";
 import { encodeLogin, maskLogins, splitLogins } from "../../hosts/logins";
-import { foreground } from "../common/foreground";
-import { UsageError } from "../common/usageError";
+import { foreground } from "../shared/terminal/foreground";
+import { UsageError } from "../shared/terminal/usageError";
 import { causeIn, isRefusal, refusedToken } from "./gitToken";
 
 export interface TargetCommit {

@@ -5,12 +5,12 @@
  */
 
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { type ProgramRun } from "../engine/recapLast";
+import { type ProgramRun } from "../shared/pulumiRuns/recapLast";
+import { preview, up } from "../shared/pulumiRuns/recordedRun";
+import { readPin, withCommit, writeCommit } from "../shared/stack/sourcePin";
 import { type Deployment, type Ending, hasArrived, hostsOn, unaskedChanges } from "./deployment";
 import { type Edits } from "./edits";
-import { preview, up } from "./engine";
 import { short, tell } from "./lines";
-import { readPin, withCommit, writeCommit } from "./sourcePin";
 
 export interface Settling {
   readonly stack: string;

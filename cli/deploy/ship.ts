@@ -7,12 +7,13 @@
 import { readRefusal, refusalText } from "../../components/features/confirmation/shownInputs";
 import { SECRET_SETTINGS } from "../../components/features/repair/programDigest";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { tableWidth } from "../common/terminal";
-import { UsageError } from "../common/usageError";
-import { interruptibly } from "../control/approval";
-import { type OperateOptions } from "../control/options";
-import { INTERRUPTED } from "../control/results";
-import { deployToMacs } from "../mac/deploy";
+import { up } from "../shared/pulumiRuns/recordedRun";
+import { interruptibly } from "../shared/restarts/approval";
+import { type OperateOptions } from "../shared/restarts/options";
+import { INTERRUPTED } from "../shared/restarts/results";
+import { readPin, writeCommit } from "../shared/stack/sourcePin";
+import { tableWidth } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
 import { stepsAfter } from "./advice";
 import {
   busyCanaries,
@@ -24,11 +25,10 @@ import {
   withMembers,
 } from "./deployment";
 import { type Edits } from "./edits";
-import { up } from "./engine";
 import { short, tell } from "./lines";
+import { deployToMacs } from "./macs";
 import { renderEnding } from "./recapText";
 import { settle } from "./settle";
-import { readPin, writeCommit } from "./sourcePin";
 
 export interface Shipment {
   readonly stack: string;

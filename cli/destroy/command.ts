@@ -2,8 +2,8 @@
 
 import { Command } from "commander";
 import { DESTROY_OVERRIDES } from "../../components/fleet/common/overrides";
-import { notes } from "../common/helpText";
-import { withOverrideOptions } from "../common/overrideOptions";
+import { notes } from "../shared/options/helpText";
+import { withOverrideOptions } from "../shared/options/overrideOptions";
 import { type DestroyOptions } from "./run";
 
 export function destroyCommand(): Command {

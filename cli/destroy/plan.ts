@@ -6,7 +6,7 @@ import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Recap } from "../../components/fleet/report/report";
 import { groupBy } from "../../components/shared/groupBy";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { type StoredResource } from "../stack/state";
+import { type StoredResource } from "../shared/stack/state";
 
 export interface HostsWithReason {
   readonly hosts: readonly string[];

@@ -4,10 +4,10 @@ import { commandLine } from "../../components/fleet/next/commandLine";
 import { askHosts } from "../../components/host/probe/askHosts";
 import { withSsh } from "../../components/host/sshConnector";
 import { hostsWithFolder } from "../../hosts/plan/selfManaged";
-import { MIN_AGE } from "../orphans/orphan";
-import { findAndRemove } from "../orphans/run";
-import { type OrphanServiceArgs, orphanServices } from "../orphans/services";
-import { readStack } from "../orphans/stack";
+import { findAndRemove } from "../shared/leftovers/findAndRemove";
+import { MIN_AGE } from "../shared/leftovers/orphan";
+import { type OrphanServiceArgs, orphanServices } from "../shared/leftovers/services";
+import { readStack } from "../shared/leftovers/stack";
 
 export type SearchScope = Pick<OrphanServiceArgs, "settings" | "fleet" | "plan">;
 

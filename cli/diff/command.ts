@@ -1,7 +1,7 @@
 /** `fleet diff` shows what a change declares, from two commits alone. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
+import { notes } from "../shared/options/helpText";
 import { type DiffOptions } from "./run";
 
 export function diffCommand(): Command {

@@ -18,7 +18,7 @@ import { findZone, zoneCaveat, zoneObstacle } from "../../components/features/tu
 import { type TailnetSettings } from "../../components/fleet/settings/features/tailnet";
 import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
 import { type ProviderName } from "../../hosts/providers";
-import { fetchPages, LIST_APIS } from "../sync/fetchPages";
+import { fetchPages, LIST_APIS } from "../shared/providerLists/fetchPages";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
 
 type Config = ReadonlyMap<string, string>;

@@ -11,10 +11,10 @@ import {
   isStale,
 } from "../../components/shared/pulumiFiles/locks";
 import { expandHome } from "../../components/ssh/keyFile";
-import { secretsCommandLine } from "../init/next";
-import { storedLogin } from "../stack/login";
-import { findStack, listArguments, namesakesOf } from "../stack/name";
-import { type ProjectIdentity } from "../stack/selection";
+import { secretsCommandLine } from "../shared/project/secretsCommand";
+import { storedLogin } from "../shared/stack/login";
+import { findStack, listArguments, namesakesOf } from "../shared/stack/name";
+import { type ProjectIdentity } from "../shared/stack/selection";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
 import { type PulumiCall } from "./pulumiCall";
 

@@ -2,7 +2,7 @@
 
 import { singleLine } from "../../components/shared/untrusted";
 import { maskLogins } from "../../hosts/logins";
-import { colour } from "../common/terminal";
+import { colour } from "../shared/terminal/terminal";
 
 export interface Check {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** `fleet doctor` checks the operator's machine, the stack and its credentials. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
+import { notes } from "../shared/options/helpText";
 import { type DoctorOptions } from "./run";
 
 export function doctorCommand(): Command {

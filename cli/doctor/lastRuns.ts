@@ -4,8 +4,8 @@ import { lastSignOfLife, readRecords } from "../../components/features/repair/re
 import { type Outputs } from "../../components/fleet/common/record";
 import { type Connector } from "../../components/host/connector";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { chooseFleet } from "../stack/fleetOutputs";
-import { exportStateWith } from "../stack/state";
+import { chooseFleet } from "../shared/stack/fleetOutputs";
+import { exportStateWith } from "../shared/stack/state";
 import { type ProductionStack } from "./production";
 import { type PulumiCall } from "./pulumiCall";
 

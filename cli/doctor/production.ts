@@ -16,7 +16,7 @@ import { hostList } from "../../components/shared/hostList";
 import { pathsTo } from "../../hosts/plan/addresses";
 import { cutOffByOutage, type Outage } from "../../hosts/plan/reach";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
-import { describePasses, remedyFor, suspensionOf } from "../health/lastPass";
+import { describePasses, remedyFor, suspensionOf } from "../shared/health/lastPass";
 import { blindSpots } from "./blindSpots";
 import { type Check, failed, ok, skipped, warning } from "./check";
 

@@ -11,8 +11,8 @@ import { findExecutable } from "../../components/shared/pulumiFiles/executables"
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { compareVersions } from "../../components/shared/version";
 import { dependencies, engines } from "../../package.json";
-import { pulumiHome } from "../stack/login";
-import { choosePulumi, type PulumiCommand } from "../stack/pulumi";
+import { pulumiHome } from "../shared/stack/login";
+import { choosePulumi, type PulumiCommand } from "../shared/stack/pulumi";
 import { type Check, failed, ok, reasonOf, warning } from "./check";
 import { pulumiCall } from "./pulumiCall";
 

@@ -19,12 +19,18 @@ import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type Finding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { readInventory } from "../common/inventoryFile";
-import { currentPin, isComplete, isInUse, programsInUse, type SettingTexts } from "../pin/pins";
-import { needsOf } from "../secrets/needs";
-import { readStackFiles } from "../stack/files";
-import { type ProjectIdentity } from "../stack/selection";
-import { readOf } from "../stack/settings";
+import { readInventory } from "../shared/inventory/inventoryFile";
+import {
+  currentPin,
+  isComplete,
+  isInUse,
+  programsInUse,
+  type SettingTexts,
+} from "../shared/programPins/pins";
+import { readStackFiles } from "../shared/stack/files";
+import { needsOf } from "../shared/stack/secretNeeds";
+import { type ProjectIdentity } from "../shared/stack/selection";
+import { readOf } from "../shared/stack/settings";
 import { type Check, failed, ok, reasonOf, warning } from "./check";
 
 export function checkProject(): { check: Check; project?: ProjectIdentity } {

@@ -1,7 +1,7 @@
 /** Runs Pulumi commands that only read, without a prompt and with a deadline. */
 
 import { execFile } from "node:child_process";
-import { type PulumiCommand } from "../stack/pulumi";
+import { type PulumiCommand } from "../shared/stack/pulumi";
 
 /**
  * Runs Pulumi and returns its output.

@@ -5,12 +5,12 @@ import { type FleetSettings } from "../../components/fleet/settings/fleetSetting
 import { readState } from "../../components/fleet/state/read";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName } from "../../hosts/providers";
-import { DEFAULT_INVENTORY } from "../common/inventoryFile";
-import { printJson } from "../common/terminal";
-import { stackForPulumi } from "../stack/choice";
-import { importCredentials } from "../stack/files";
-import { shortName } from "../stack/name";
-import { LIST_APIS } from "../sync/fetchPages";
+import { DEFAULT_INVENTORY } from "../shared/inventory/inventoryFile";
+import { LIST_APIS } from "../shared/providerLists/fetchPages";
+import { stackForPulumi } from "../shared/stack/choice";
+import { importCredentials } from "../shared/stack/files";
+import { shortName } from "../shared/stack/name";
+import { printJson } from "../shared/terminal/terminal";
 import { checkCloudflare, checkProvider, checkTailscale } from "./apis";
 import { type BackendChecks, checkBackend, type OpenConfig } from "./backend";
 import { blindSpots } from "./blindSpots";

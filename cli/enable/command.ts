@@ -1,8 +1,8 @@
 /** `fleet enable` switches on hosts that `sync` or `import` added, and pins their keys. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
-import { inventoryOption, stackOption } from "../stack/settings";
+import { notes } from "../shared/options/helpText";
+import { inventoryOption, stackOption } from "../shared/stack/settings";
 import { type EnableOptions } from "./run";
 
 export function enableCommand(): Command {

@@ -5,15 +5,15 @@ import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { escapeControls, formatFinding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { suggestFrom } from "../../hosts/suggestions";
-import { planOrErrors, readInventory } from "../common/inventoryFile";
-import { printJson } from "../common/terminal";
-import { UsageError } from "../common/usageError";
-import { type InventoryOptions } from "../remote/target";
-import { NETWORK } from "../stack/mistakes";
-import { loadStackContext } from "../stack/settings";
-import { replaceFile } from "../trust/replaceFile";
-import { enableHosts, FORGE_USER } from "./edit";
-import { nextCommand, pinMissing, withoutKey } from "./pin";
+import { replaceFile } from "../shared/fileEdits/replaceFile";
+import { nextCommand, pinMissing, withoutKey } from "../shared/hostKeys/pinMissing";
+import { enableHosts, FORGE_USER } from "../shared/inventory/enableHosts";
+import { planOrErrors, readInventory } from "../shared/inventory/inventoryFile";
+import { type InventoryOptions } from "../shared/remote/target";
+import { NETWORK } from "../shared/stack/mistakes";
+import { loadStackContext } from "../shared/stack/settings";
+import { printJson } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
 
 export interface EnableOptions extends InventoryOptions {
   readonly path?: string;

@@ -1,7 +1,7 @@
 /** `fleet import` converts an Ansible inventory or an ssh_config to this project's inventory. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
+import { notes } from "../shared/options/helpText";
 import { type ImportOptions } from "./run";
 
 export function importCommand(): Command {

@@ -1,17 +1,13 @@
 /** Converts another tool's file to an inventory. */
 
-import { userInfo } from "node:os";
 import { atomicWrite } from "../../components/shared/atomicWrite";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { toYaml } from "../../hosts/yamlText";
-import { readForeignText } from "../common/inventoryFile";
-import { printJson } from "../common/terminal";
-import { UsageError } from "../common/usageError";
-import { replaceFile } from "../trust/replaceFile";
-import { importAnsible, importAnsibleFolder } from "./ansible";
-import { type Imported, type ImportedHost } from "./importedHost";
-import { isFolder } from "./isFolder";
-import { importSshConfig } from "./sshConfig";
+import { replaceFile } from "../shared/fileEdits/replaceFile";
+import { type ImportedHost } from "../shared/importers/importedHost";
+import { importFile } from "../shared/importers/importFile";
+import { printJson } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
 
 export interface ImportOptions {
   readonly output?: string;
@@ -28,55 +24,6 @@ export function runImport(file: string, options: ImportOptions): void {
   // Only for a person: scripts read standard error as the list of what was left out.
   if (options.output !== undefined && process.stderr.isTTY)
     process.stderr.write("switch hosts on with: npx fleet enable HOSTS\n");
-}
-
-/**
- * Imports the hosts of a file or a folder.
- * @param path a file, the folder of an Ansible inventory, or `-` for standard input
- * @throws UsageError if it cannot be read, has no known format, or has no hosts
- */
-export function importFile(path: string): Imported {
-  if (path === "-" || !isFolder(path)) return importText(readForeignText(path), path);
-  return withHosts(path, () => importAnsibleFolder(path, { localUser: localUser() }));
-}
-
-/** Imports the hosts of a file that has been read already. */
-export function importText(text: string, file: string): Imported {
-  return withHosts(file, () =>
-    isSshConfig(text)
-      ? importSshConfig(text, localUser())
-      : importAnsible(text, { file: file === "-" ? undefined : file, localUser: localUser() }),
-  );
-}
-
-function isSshConfig(text: string): boolean {
-  const isIni = /^[ \t]*\[|^[^#\n]*\sansible_\w+=/m.test(text);
-  const isYaml = /^[ \t]*[\w-]+:(\s|$)/m.test(text);
-  return !isIni && !isYaml && /^[ \t]*(Host|Match|Include)[ \t=]+\S/im.test(text);
-}
-
-function localUser(): string | undefined {
-  try {
-    return userInfo().username;
-  } catch {
-    // A container may run with a user ID that has no name.
-    return undefined;
-  }
-}
-
-function withHosts(file: string, read: () => Imported): Imported {
-  try {
-    const imported = read();
-    if (imported.hosts.length > 0) return imported;
-    const { ignored } = imported;
-    const leftOut = ignored.length === 0 ? "" : `; not taken over: ${ignored.join(", ")}`;
-    throw new Error(`it has no hosts${leftOut}`);
-  } catch (error) {
-    throw new UsageError(
-      `cannot import ${file}: ${(error as Error).message}`,
-      "give an Ansible inventory (INI, YAML, or what ansible-inventory --list prints) or an ssh_config",
-    );
-  }
 }
 
 function save(text: string, output: string, force = false): void {

@@ -4,11 +4,11 @@ import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isRecord, parseYaml } from "../../components/shared/pulumiFiles/projectFile";
-import { UsageError } from "../common/usageError";
-import { ownSetting } from "../pin/edit";
-import { PulumiSession } from "../secrets/session";
-import { namesakesOf } from "../stack/name";
-import { replaceFile } from "../trust/replaceFile";
+import { replaceFile } from "../shared/fileEdits/replaceFile";
+import { ownSetting } from "../shared/stack/editSetting";
+import { namesakesOf } from "../shared/stack/name";
+import { PulumiSession } from "../shared/stack/session";
+import { UsageError } from "../shared/terminal/usageError";
 import { type GivenSettings, newStackSettings } from "./stackFile";
 
 /** Pulumi writes one of these keys when it creates a stack, unless Pulumi Cloud keeps the stack's key. */

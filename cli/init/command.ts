@@ -1,7 +1,7 @@
 /** `fleet init` creates a team's own project, which needs only the installed package, or sets up a clone. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
+import { notes } from "../shared/options/helpText";
 import { type InitOptions } from "./run";
 
 export function initCommand(): Command {

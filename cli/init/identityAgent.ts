@@ -2,9 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { expandHome } from "../../components/ssh/keyFile";
-import { allOptions } from "../import/sshConfig";
-import { parseSshConfig } from "../import/sshConfigFile";
-import { agentAdvice } from "../import/sshOptions";
+import { allOptions } from "../shared/importers/sshConfig";
+import { parseSshConfig } from "../shared/importers/sshConfigFile";
+import { agentAdvice } from "../shared/importers/sshOptions";
 
 const CONFIG = "~/.ssh/config";
 

@@ -4,9 +4,9 @@ import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/f
 import { loadInventory } from "../../hosts/inventory";
 import { suggestFrom } from "../../hosts/suggestions";
 import { toYaml } from "../../hosts/yamlText";
-import { UsageError } from "../common/usageError";
-import { type Enabled, enableHosts, FORGE_USER } from "../enable/edit";
-import { type ImportedHost } from "../import/importedHost";
+import { type ImportedHost } from "../shared/importers/importedHost";
+import { type Enabled, enableHosts, FORGE_USER } from "../shared/inventory/enableHosts";
+import { UsageError } from "../shared/terminal/usageError";
 
 const EXAMPLE: readonly ImportedHost[] = [{ name: "node-1", ssh_host: "192.0.2.1" }];
 

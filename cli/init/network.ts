@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { projectRoot } from "../../components/shared/projectRoot";
-import { foreground } from "../common/foreground";
-import { UsageError } from "../common/usageError";
+import { foreground } from "../shared/terminal/foreground";
+import { UsageError } from "../shared/terminal/usageError";
 
 export interface NetworkOptions {
   readonly tailnet?: boolean;

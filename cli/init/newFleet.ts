@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { sha256 } from "../../components/host/digest";
 import { FLEET_ID } from "../../hosts/plan/fleetId";
-import { DEFAULT_INVENTORY } from "../common/inventoryFile";
+import { DEFAULT_INVENTORY } from "../shared/inventory/inventoryFile";
 
 export interface NewFleet {
   readonly inventoryFile: string;

@@ -2,6 +2,7 @@
 
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { shellWord } from "../../hosts/shellWord";
+import { secretsCommandLine } from "../shared/project/secretsCommand";
 
 export interface ProjectAfterInit {
   /** Path to the project; empty if it is the current folder. */
@@ -36,9 +37,4 @@ export function nextCommands({
     commandLine(scope, takeover === "begun" ? "preview" : "up"),
   ];
   return [folder === "" ? first : `cd ${shellWord(folder)} && ${first}`, ...others];
-}
-
-/** Returns the command that creates the stack with its random secrets. */
-export function secretsCommandLine(stack: string): string {
-  return commandLine({ stack }, "secrets", "--create-stack");
 }

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import { UsageError } from "../common/usageError";
+import { UsageError } from "../shared/terminal/usageError";
 
 export interface Manifest {
   readonly name?: string;

@@ -1,13 +1,11 @@
 /** Renders the files of a new project. */
 
 import { basename } from "node:path";
-import { DEFAULT_INVENTORY } from "../common/inventoryFile";
+import { DEFAULT_INVENTORY } from "../shared/inventory/inventoryFile";
+import { PROGRAM } from "../shared/project/program";
 import { type NewFleet } from "./newFleet";
 import { type Source } from "./source";
 import { renderStackFile } from "./stackFile";
-
-/** This line is the whole program of a new project. */
-export const PROGRAM = 'module.exports = require("p2p-fleet");';
 
 export const mainFile = (isModule: boolean): string => (isModule ? "index.cjs" : "index.js");
 

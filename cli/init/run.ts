@@ -7,18 +7,20 @@ import { commandLine } from "../../components/fleet/next/commandLine";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { shellWord } from "../../hosts/shellWord";
-import { printJson } from "../common/terminal";
-import { UsageError } from "../common/usageError";
-import { type ImportedHost } from "../import/importedHost";
-import { importFile } from "../import/run";
+import { type ImportedHost } from "../shared/importers/importedHost";
+import { importFile } from "../shared/importers/importFile";
+import { allowSource, forbidFetching, NPMRC } from "../shared/project/npmrc";
+import { allowUnbuiltPackages } from "../shared/project/pnpm";
+import { secretsCommandLine } from "../shared/project/secretsCommand";
+import { printJson } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
 import { addNewSettings, awaitsItsStack, forClone, hasSetting } from "./clone";
 import { dependencyFor, type PackageLocation, projectAround, whyNotInCi } from "./dependency";
 import { identityAgentWarnings } from "./identityAgent";
 import { firstInventory, type HostChoice } from "./inventory";
 import { type NetworkOptions, networkSettings, pinPrograms } from "./network";
 import { newFleet } from "./newFleet";
-import { nextCommands, secretsCommandLine } from "./next";
-import { allowSource, forbidFetching, NPMRC } from "./npmrc";
+import { nextCommands } from "./next";
 import {
   addCommand,
   install,
@@ -30,7 +32,6 @@ import {
   sdkVersionOf,
   specOf,
 } from "./packages";
-import { allowUnbuiltPackages } from "./pnpm";
 import { mainFile, projectFiles } from "./project";
 import { newProjectName } from "./projectName";
 import { describeHosts, type InitResult, renderResult } from "./report";

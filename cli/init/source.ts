@@ -1,7 +1,7 @@
 /** Resolves `--repository` and `--commit`, which say where the hosts get the daemon's code. */
 
 import { spawnSync } from "node:child_process";
-import { UsageError } from "../common/usageError";
+import { UsageError } from "../shared/terminal/usageError";
 
 /** The value of `p2p:source`. */
 export interface Source {

@@ -1,7 +1,7 @@
 /** Creates a stack's settings file: first what is set, then the most common other settings as comments. */
 
 import { toYaml } from "../../hosts/yamlText";
-import { DEFAULT_INVENTORY } from "../common/inventoryFile";
+import { DEFAULT_INVENTORY } from "../shared/inventory/inventoryFile";
 
 const MEANINGS = {
   fleetId: "Keeps this fleet's hosts, tags and DNS names apart from those of your other stacks.",

@@ -3,10 +3,10 @@
 import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
-import { UsageError } from "../common/usageError";
-import { withValue } from "../yamlEdit/change";
-import { setPath } from "../yamlEdit/setPath";
-import { replaceFile } from "../trust/replaceFile";
+import { withValue } from "../shared/fileEdits/change";
+import { replaceFile } from "../shared/fileEdits/replaceFile";
+import { setPath } from "../shared/fileEdits/setPath";
+import { UsageError } from "../shared/terminal/usageError";
 import { hasSetting } from "./clone";
 
 const SETTINGS = [

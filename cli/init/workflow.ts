@@ -5,7 +5,7 @@ import { homedir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { textIfReadable } from "../../components/features/repair/programDigest";
 import { projectRoot } from "../../components/shared/projectRoot";
-import { git } from "../diff/commit";
+import { git } from "../shared/comparison/commit";
 
 const WORKFLOW = ".github/workflows/fleet.yml";
 const ACTION = ".github/actions/fleet/action.yml";

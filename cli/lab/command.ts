@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { withOverrideOptions } from "../common/overrideOptions";
+import { withOverrideOptions } from "../shared/options/overrideOptions";
 import { downCommand } from "./down";
 import { execCommand } from "./exec";
 import { breakCommand, healCommand, restartCommand } from "./faults";

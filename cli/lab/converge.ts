@@ -1,10 +1,10 @@
 import { PARALLELISM } from "../../components/fleet/run/stepNotes";
 import { type Lab } from "../../lab/fleet/lab";
 import { run, runChecked } from "../../lab/fleet/run";
-import { foreground } from "../common/foreground";
-import { clearPendingCreates } from "../engine/pendingCreates";
-import { type ProgramRun, recapLast } from "../engine/recapLast";
-import { withFleetTarget } from "../targets/arguments";
+import { withFleetTarget } from "../shared/pulumiRuns/fleetTarget";
+import { clearPendingCreates } from "../shared/pulumiRuns/pendingCreates";
+import { type ProgramRun, recapLast } from "../shared/pulumiRuns/recapLast";
+import { foreground } from "../shared/terminal/foreground";
 
 /**
  * Runs the Pulumi program on a lab, on this process's terminal.

@@ -1,6 +1,6 @@
 import { type Command } from "commander";
-import { foreground } from "../common/foreground";
-import { notes } from "../common/helpText";
+import { notes } from "../shared/options/helpText";
+import { foreground } from "../shared/terminal/foreground";
 import { guarded, labSubcommand } from "./action";
 
 export function execCommand(): Command {

@@ -1,6 +1,6 @@
 import { type Command } from "commander";
 import { FAULT_SUMMARIES } from "../../lab/hosts/faults/summaries";
-import { glossary } from "../common/helpText";
+import { glossary } from "../shared/options/helpText";
 import { guarded, labSubcommand } from "./action";
 
 export function breakCommand(): Command {

@@ -1,5 +1,5 @@
 import { type Command } from "commander";
-import { foreground } from "../common/foreground";
+import { foreground } from "../shared/terminal/foreground";
 import { guarded, labSubcommand, positive } from "./action";
 
 export function sshCommand(): Command {

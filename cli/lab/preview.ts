@@ -1,5 +1,5 @@
 import { type Command } from "commander";
-import { applyLimit, limitOption, type LimitOptions } from "../common/limitOption";
+import { applyLimit, limitOption, type LimitOptions } from "../shared/options/limitOption";
 import { guarded, labSubcommand } from "./action";
 import { converge } from "./converge";
 

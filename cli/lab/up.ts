@@ -3,7 +3,7 @@ import { type Lab } from "../../lab/fleet/lab";
 import { LabError } from "../../lab/fleet/labError";
 import { DISK_SIZE } from "../../lab/fleet/options";
 import { type Round } from "../../lab/fleet/round";
-import { applyLimit, limitOption, type LimitOptions } from "../common/limitOption";
+import { applyLimit, limitOption, type LimitOptions } from "../shared/options/limitOption";
 import { guarded, labSubcommand } from "./action";
 import { converge } from "./converge";
 import { progress, type VisibleProgress } from "./progress";

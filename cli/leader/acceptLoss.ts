@@ -6,10 +6,10 @@ import { VENV_PYTHON } from "../../components/host/names";
 import { sshConnector } from "../../components/host/sshConnector";
 import { singleLine } from "../../components/shared/untrusted";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { planOrErrors, readInventory } from "../common/inventoryFile";
-import { UsageError } from "../common/usageError";
-import { NETWORK } from "../stack/mistakes";
-import { loadStackContext } from "../stack/settings";
+import { planOrErrors, readInventory } from "../shared/inventory/inventoryFile";
+import { NETWORK } from "../shared/stack/mistakes";
+import { loadStackContext } from "../shared/stack/settings";
+import { UsageError } from "../shared/terminal/usageError";
 import { type LeaderOptions } from "./options";
 
 const ACCEPT = `${VENV_PYTHON} -IB ${COPIER} accept`;

@@ -1,9 +1,9 @@
 /** `fleet leader`: shows who leads, or edits the inventory so that another host does. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
-import { UsageError } from "../common/usageError";
-import { inventoryOption, stackOption, probeSecondsOption } from "../stack/settings";
+import { notes } from "../shared/options/helpText";
+import { inventoryOption, stackOption, probeSecondsOption } from "../shared/stack/settings";
+import { UsageError } from "../shared/terminal/usageError";
 import { type LeaderOptions } from "./options";
 
 export function leaderCommand(): Command {

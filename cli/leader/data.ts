@@ -62,8 +62,8 @@ async function probe(
       !selfManaged && (names.includes(name) || (voter && asksVoters)),
   );
   if (hosts.length === 0) return new Map();
-  const { probeHosts } = await import("../common/probeHosts");
-  const { requestOf } = await import("../common/statusRequest");
+  const { probeHosts } = await import("../shared/remote/probeHosts");
+  const { requestOf } = await import("../shared/remote/statusRequest");
   const { probes } = await probeHosts(hosts, requestOf, { longest: PROBE_SECONDS * 1000 });
   return new Map([...probes].map(([name, one]) => [name, factsOf(one)]));
 }

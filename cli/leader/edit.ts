@@ -2,8 +2,8 @@
 
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type Failover } from "../../hosts/plan/types";
-import { editHosts } from "../yamlEdit/hostField";
-import { type HostField, setKey } from "../yamlEdit/setKey";
+import { editHosts } from "../shared/fileEdits/hostField";
+import { type HostField, setKey } from "../shared/fileEdits/setKey";
 
 export interface LeaderChange {
   /** Dotted path in the file. */

@@ -1,4 +1,4 @@
-import { type LoadStatusOptions } from "../status/load";
+import { type LoadStatusOptions } from "../shared/advice/loadStatus";
 
 export interface LeaderOptions extends LoadStatusOptions {
   readonly file?: string;

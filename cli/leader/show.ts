@@ -3,14 +3,14 @@
 import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { sortSteps } from "../../components/fleet/next/nextStep";
 import { isBroken, judgeLeadership } from "../../components/fleet/voters/leadership";
-import { renderTable } from "../common/table";
-import { colour, printJson, tableWidth } from "../common/terminal";
-import { type HostStatus, type LeaderStatus } from "../health/fleetStatus";
-import { standbyLine } from "../health/round";
-import { joinBlocks, nextLines } from "../health/verdict";
-import { attentionOf } from "../status/attention";
-import { loadStatus } from "../status/load";
-import { leaderLines } from "../status/text";
+import { attentionOf } from "../shared/advice/attention";
+import { loadStatus } from "../shared/advice/loadStatus";
+import { type HostStatus, type LeaderStatus } from "../shared/health/fleetStatus";
+import { leaderLines } from "../shared/health/leaderLines";
+import { standbyLine } from "../shared/health/round";
+import { joinBlocks, nextLines } from "../shared/health/verdict";
+import { renderTable } from "../shared/terminal/table";
+import { colour, printJson, tableWidth } from "../shared/terminal/terminal";
 import { type LeaderOptions } from "./options";
 
 export async function showLeader(options: LeaderOptions): Promise<void> {

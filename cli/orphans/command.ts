@@ -1,9 +1,9 @@
 /** `fleet orphans` lists objects at Cloudflare and Tailscale that no host uses. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
-import { stackForDeleting, stackForPulumi } from "../stack/choice";
-import { MIN_AGE } from "./orphan";
+import { MIN_AGE } from "../shared/leftovers/orphan";
+import { notes } from "../shared/options/helpText";
+import { stackForDeleting, stackForPulumi } from "../shared/stack/choice";
 import { type OrphansOptions } from "./run";
 
 export function orphansCommand(): Command {

@@ -1,15 +1,15 @@
 /** Finds objects that no host uses, and removes ours. */
 
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
-import { planOrErrors, readInventory } from "../common/inventoryFile";
-import { renderTable } from "../common/table";
-import { printJson, tableWidth } from "../common/terminal";
-import { UsageError } from "../common/usageError";
-import { settingsIn } from "../stack/config";
-import { NETWORK } from "../stack/mistakes";
-import { type Orphan } from "./orphan";
-import { type OrphanService, orphanServices } from "./services";
-import { readStack } from "./stack";
+import { planOrErrors, readInventory } from "../shared/inventory/inventoryFile";
+import { type Found, findAndRemove } from "../shared/leftovers/findAndRemove";
+import { orphanServices } from "../shared/leftovers/services";
+import { readStack } from "../shared/leftovers/stack";
+import { settingsIn } from "../shared/stack/config";
+import { NETWORK } from "../shared/stack/mistakes";
+import { renderTable } from "../shared/terminal/table";
+import { printJson, tableWidth } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
 
 export interface OrphansOptions {
   readonly file?: string;
@@ -51,41 +51,6 @@ export async function runOrphans({ file, stack, remove, json }: OrphansOptions):
   for (const failure of found.failures) process.stderr.write(`fleet: ${failure}\n`);
   const isClean = found.orphans.every(({ removed }) => removed) && found.failures.length === 0;
   process.exitCode = isClean ? 0 : 1;
-}
-
-export interface Found {
-  readonly orphans: readonly (Orphan & { readonly removed: boolean })[];
-  /** Why something could not be checked or removed. */
-  readonly failures: readonly string[];
-}
-
-/** Searches all services, and removes our orphans if asked to. If one service fails, the other is still checked. */
-export async function findAndRemove(
-  services: readonly OrphanService[],
-  isRemoving: boolean,
-): Promise<Found> {
-  const failures: string[] = [];
-  const attempt = async <T>(work: Promise<T>): Promise<T | undefined> => {
-    try {
-      return await work;
-    } catch (error) {
-      failures.push((error as Error).message);
-      return undefined;
-    }
-  };
-  const timer = setTimeout(() => process.stderr.write("searching for orphans\n"), 2000);
-  const searches = await Promise.all(services.map((place) => attempt(place.find())));
-  clearTimeout(timer);
-  const orphans: Found["orphans"][number][] = [];
-  for (const [index, place] of services.entries()) {
-    // In this order, because an object can be removed only after those that refer to it.
-    for (const orphan of searches[index] ?? []) {
-      const isTried = isRemoving && orphan.isOurs;
-      const done = isTried && (await attempt(place.remove(orphan).then(() => true))) === true;
-      orphans.push({ ...orphan, removed: done });
-    }
-  }
-  return { orphans, failures };
 }
 
 function renderOrphans({ orphans, failures }: Found, isRemoving: boolean): string {

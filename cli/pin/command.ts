@@ -2,7 +2,7 @@
 
 import { Command, Option } from "commander";
 import { PROGRAM_NAMES } from "../../components/host/pinnedPrograms";
-import { notes } from "../common/helpText";
+import { notes } from "../shared/options/helpText";
 import { type PinOptions } from "./run";
 
 export function pinCommand(): Command {

@@ -5,10 +5,7 @@ import { MACHINE_TYPES, type ProgramName } from "../../components/host/pinnedPro
 import { textDiff } from "../../components/shared/diff";
 import { singleLine } from "../../components/shared/untrusted";
 import { compareVersions } from "../../components/shared/version";
-import { printJson } from "../common/terminal";
-import { UsageError } from "../common/usageError";
-import { replaceFile } from "../trust/replaceFile";
-import { writePin } from "./edit";
+import { replaceFile } from "../shared/fileEdits/replaceFile";
 import {
   currentPin,
   isComplete,
@@ -20,9 +17,12 @@ import {
   programsInUse,
   unavailable,
   withCompanions,
-} from "./pins";
-import { PinError } from "./site";
-import { mirrorSites, PinSource, vendorSites } from "./source";
+} from "../shared/programPins/pins";
+import { PinError } from "../shared/programPins/site";
+import { mirrorSites, PinSource, vendorSites } from "../shared/programPins/source";
+import { printJson } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
+import { writePin } from "./edit";
 import {
   mirrorOf,
   mistakesIn,

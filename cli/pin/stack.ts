@@ -6,14 +6,14 @@ import { isEmpty } from "../../components/fleet/settings/kinds";
 import { type ProgramName, programPinnedBy, PROGRAMS } from "../../components/host/pinnedPrograms";
 import { parseJson } from "../../components/shared/json";
 import { configText, isRecord } from "../../components/shared/pulumiFiles/projectFile";
-import { UsageError } from "../common/usageError";
-import { stackForInventory } from "../stack/choice";
-import { readStackConfig } from "../stack/config";
-import { readStackFiles } from "../stack/files";
-import { goOnWithout } from "../stack/mistakes";
-import { siblingOf } from "../stack/name";
-import { ownSetting } from "./edit";
-import { type SettingTexts } from "./pins";
+import { type SettingTexts } from "../shared/programPins/pins";
+import { stackForInventory } from "../shared/stack/choice";
+import { readStackConfig } from "../shared/stack/config";
+import { ownSetting } from "../shared/stack/editSetting";
+import { readStackFiles } from "../shared/stack/files";
+import { goOnWithout } from "../shared/stack/mistakes";
+import { siblingOf } from "../shared/stack/name";
+import { UsageError } from "../shared/terminal/usageError";
 
 export interface PinStack {
   readonly name: string;

@@ -1,8 +1,8 @@
 /** `fleet prune` deletes the inventory's entries of machines that are gone. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
-import { inventoryOption, stackOption } from "../stack/settings";
+import { notes } from "../shared/options/helpText";
+import { inventoryOption, stackOption } from "../shared/stack/settings";
 import { type PruneOptions } from "./run";
 
 export function pruneCommand(): Command {

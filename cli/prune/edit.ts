@@ -2,14 +2,14 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isPair, type Pair, visit } from "yaml";
-import { applyChanges, type TextEdit, eolOf } from "../yamlEdit/change";
+import { applyChanges, type TextEdit, eolOf } from "../shared/fileEdits/change";
 import {
   type InventoryText,
   nameOf,
   rangeOf,
   readInventoryText,
   startOf,
-} from "../yamlEdit/inventoryText";
+} from "../shared/fileEdits/inventoryText";
 
 export interface Deletion {
   readonly text: string;

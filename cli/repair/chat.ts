@@ -4,7 +4,7 @@
 
 import { sendRequest } from "../../components/shared/http";
 import { whyNoAnswer } from "../../components/shared/httpErrors";
-import { type StackConfig } from "../stack/config";
+import { type StackConfig } from "../shared/stack/config";
 import { discordText, slackText } from "./chatText";
 
 const DEADLINE_MS = 15_000;

@@ -10,8 +10,8 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileDigest } from "../../components/features/repair/programDigest";
 import { singleLine } from "../../components/shared/untrusted";
-import { UsageError } from "../common/usageError";
-import { replaceFile } from "../trust/replaceFile";
+import { replaceFile } from "../shared/fileEdits/replaceFile";
+import { UsageError } from "../shared/terminal/usageError";
 
 const DEADLINE_SECONDS = 60;
 /** This many of a file's newest versions are searched. Changes may have been merged, but not yet deployed. */

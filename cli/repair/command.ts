@@ -1,9 +1,9 @@
 /** Defines the command `fleet repair`, which makes one unattended run, called a pass. */
 
 import { Command, Option } from "commander";
-import { notes } from "../common/helpText";
-import { type RepairOptions } from "../control/repairOptions";
-import { stackOption } from "../stack/settings";
+import { notes } from "../shared/options/helpText";
+import { type RepairOptions } from "../shared/restarts/repairOptions";
+import { stackOption } from "../shared/stack/settings";
 
 export function repairCommand(): Command {
   return new Command("repair")
@@ -44,7 +44,7 @@ export function repairCommand(): Command {
       const { withConnectionPool } = await import("../../components/host/sshConnector");
       const run =
         options.pause || options.resume
-          ? (await import("../control/repairPause")).setPause
+          ? (await import("../shared/restarts/repairPause")).setPause
           : (await import("./pass")).runPass;
       await withConnectionPool(() => run(options));
     });

@@ -13,12 +13,12 @@ import { type PassResult } from "../../components/features/repair/state";
 import { engineEnvironment } from "../../components/fleet/common/engineCommand";
 import { type Recap } from "../../components/fleet/report/report";
 import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/settings/unattended";
-import { foreground } from "../common/foreground";
-import { PASS_MESSAGE } from "../control/repairOptions";
-import { engineSettings } from "../engine/engineSettings";
-import { recapOf } from "../engine/recapLast";
-import { upEnvironment } from "../engine/upEnvironment";
-import { choosePulumi } from "../stack/pulumi";
+import { engineSettings } from "../shared/pulumiRuns/engineSettings";
+import { recapOf } from "../shared/pulumiRuns/recapLast";
+import { upEnvironment } from "../shared/pulumiRuns/upEnvironment";
+import { PASS_MESSAGE } from "../shared/restarts/repairOptions";
+import { choosePulumi } from "../shared/stack/pulumi";
+import { foreground } from "../shared/terminal/foreground";
 import { lockIn } from "./lock";
 
 /** The team's own resources do not wait for the fleet's check of the inputs, so they are no targets. */

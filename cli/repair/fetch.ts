@@ -17,9 +17,9 @@ import {
 } from "../../components/features/repair/programDigest";
 import { type Confirmation } from "../../components/features/repair/state";
 import { whyUnreadable } from "../../hosts/unreadable";
-import { DEFAULT_INVENTORY } from "../common/inventoryFile";
-import { UsageError } from "../common/usageError";
-import { peekStackFiles, readOwnFiles } from "../stack/files";
+import { DEFAULT_INVENTORY } from "../shared/inventory/inventoryFile";
+import { peekStackFiles, readOwnFiles } from "../shared/stack/files";
+import { UsageError } from "../shared/terminal/usageError";
 import { Checkout, textIn } from "./checkout";
 
 export interface Fetched {

@@ -6,10 +6,10 @@ import { dirname, join, resolve } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { findExecutable } from "../../components/shared/pulumiFiles/executables";
 import { findProjectFile } from "../../components/shared/pulumiFiles/projectFile";
-import { UsageError } from "../common/usageError";
-import { type RepairOptions } from "../control/repairOptions";
-import { choosePulumi } from "../stack/pulumi";
-import { loadStackContext } from "../stack/settings";
+import { type RepairOptions } from "../shared/restarts/repairOptions";
+import { choosePulumi } from "../shared/stack/pulumi";
+import { loadStackContext } from "../shared/stack/settings";
+import { UsageError } from "../shared/terminal/usageError";
 import { renderUnits } from "./units";
 
 export function printUnits(options: RepairOptions): void {

@@ -1,7 +1,7 @@
 /** `fleet secrets` makes the random secrets that a stack needs. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
+import { notes } from "../shared/options/helpText";
 import { type SecretsOptions } from "./run";
 
 export function secretsCommand(): Command {

@@ -2,9 +2,9 @@
 
 import { Command } from "commander";
 import { commandLine } from "../../components/fleet/next/commandLine";
-import { notes } from "../common/helpText";
-import { UsageError } from "../common/usageError";
-import { inventoryOption, stackOption } from "../stack/settings";
+import { notes } from "../shared/options/helpText";
+import { inventoryOption, stackOption } from "../shared/stack/settings";
+import { UsageError } from "../shared/terminal/usageError";
 import { type SilenceOptions } from "./run";
 
 export function silenceCommand(): Command {

@@ -6,10 +6,10 @@ import { type AskMonitor, withMonitor } from "../../components/features/monitori
 import { withSsh } from "../../components/host/sshConnector";
 import { clean } from "../../components/shared/untrusted";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { renderTable } from "../common/table";
-import { colour, printJson, tableWidth } from "../common/terminal";
-import { findMonitors } from "../monitors/find";
-import { type InventoryOptions } from "../remote/target";
+import { findMonitors } from "../shared/monitors/find";
+import { type InventoryOptions } from "../shared/remote/target";
+import { renderTable } from "../shared/terminal/table";
+import { colour, printJson, tableWidth } from "../shared/terminal/terminal";
 import { durationOf, silencedOf, isOf, labelOf, type Silence, silences } from "./silence";
 
 export interface SilenceOptions extends InventoryOptions {

@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { list, text } from "../../components/shared/untrusted";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { UsageError } from "../common/usageError";
+import { UsageError } from "../shared/terminal/usageError";
 
 const matcher = z.object({ name: text(100), value: text(300), isRegex: z.boolean() });
 

@@ -1,12 +1,12 @@
 /** `fleet status` probes every deployed host and shows its state. It changes nothing. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
-import { INVENTORY_ARGUMENT } from "../common/inventoryFile";
-import { limitOption } from "../common/limitOption";
-import { positive } from "../common/positive";
-import { UsageError } from "../common/usageError";
-import { stackOption, probeSecondsOption } from "../stack/settings";
+import { INVENTORY_ARGUMENT } from "../shared/inventory/inventoryFile";
+import { notes } from "../shared/options/helpText";
+import { limitOption } from "../shared/options/limitOption";
+import { positive } from "../shared/options/positive";
+import { stackOption, probeSecondsOption } from "../shared/stack/settings";
+import { UsageError } from "../shared/terminal/usageError";
 import { type StatusOptions } from "./run";
 
 interface Options extends StatusOptions {

@@ -9,12 +9,12 @@ import { shortCommit } from "../../components/fleet/run/versions";
 import { type Deploy, KEPT_DEPLOYS, type WantedRelease } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { hostList } from "../../components/shared/hostList";
-import { renderTable } from "../common/table";
-import { colour, printJson, tableWidth } from "../common/terminal";
-import { deploysIn } from "../control/fleetDeploys";
-import { HostSelection } from "../control/hostSelection";
-import { type OperateOptions } from "../control/options";
-import { NETWORK } from "../stack/mistakes";
+import { deploysIn } from "../shared/restarts/fleetDeploys";
+import { HostSelection } from "../shared/restarts/hostSelection";
+import { type OperateOptions } from "../shared/restarts/options";
+import { NETWORK } from "../shared/stack/mistakes";
+import { renderTable } from "../shared/terminal/table";
+import { colour, printJson, tableWidth } from "../shared/terminal/terminal";
 
 export async function showDeploys(options: OperateOptions): Promise<void> {
   const selection = HostSelection.open([], options, NETWORK);

@@ -9,13 +9,13 @@ import { minute } from "../../components/fleet/report/text";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { withSsh } from "../../components/host/sshConnector";
 import { clean, record, text } from "../../components/shared/untrusted";
-import { planOrErrors, readInventory } from "../common/inventoryFile";
-import { selfManagedError } from "../common/selfManaged";
-import { renderTable } from "../common/table";
-import { colour, printJson, tableWidth } from "../common/terminal";
-import { UsageError } from "../common/usageError";
-import { type InventoryOptions } from "../remote/target";
-import { loadStackContext } from "../stack/settings";
+import { planOrErrors, readInventory } from "../shared/inventory/inventoryFile";
+import { selfManagedError } from "../shared/remote/selfManaged";
+import { type InventoryOptions } from "../shared/remote/target";
+import { loadStackContext } from "../shared/stack/settings";
+import { renderTable } from "../shared/terminal/table";
+import { colour, printJson, tableWidth } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
 import { readReleases, type Releases, renderReleases } from "./releases";
 
 /** Prometheus returns at most 11,000 points; this leaves room. */

@@ -1,10 +1,10 @@
 /** Writes the file of `fleet status --html`. */
 
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { UsageError } from "../common/usageError";
-import { type FleetStatus } from "../health/fleetStatus";
-import { replaceFile } from "../trust/replaceFile";
-import { type Adviser } from "./adviser";
+import { type Adviser } from "../shared/advice/adviser";
+import { replaceFile } from "../shared/fileEdits/replaceFile";
+import { type FleetStatus } from "../shared/health/fleetStatus";
+import { UsageError } from "../shared/terminal/usageError";
 import { isStatusPage, renderPage } from "./page";
 
 export class PageFile {

@@ -12,8 +12,8 @@ import {
 import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
 import { escapeHtml } from "../../components/shared/html";
-import { type HostStatus } from "../health/fleetStatus";
-import { byNumber } from "../health/providers";
+import { type HostStatus } from "../shared/health/fleetStatus";
+import { byNumber } from "../shared/health/providers";
 import { type Column, small, table, time } from "./html";
 
 const ofWork =

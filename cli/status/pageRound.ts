@@ -12,7 +12,7 @@ import {
   type ServiceRow,
   serviceRows,
   standbyLine,
-} from "../health/round";
+} from "../shared/health/round";
 import { type Column, small, table } from "./html";
 import { moreRows, SHOWN_ROWS } from "./section";
 

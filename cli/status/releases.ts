@@ -9,9 +9,9 @@ import { type ProbeResult } from "../../components/host/probe/types";
 import { withSsh } from "../../components/host/sshConnector";
 import { type Parsed } from "../../components/shared/untrusted";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { requestOf } from "../common/statusRequest";
-import { renderTable } from "../common/table";
-import { colour } from "../common/terminal";
+import { requestOf } from "../shared/remote/statusRequest";
+import { renderTable } from "../shared/terminal/table";
+import { colour } from "../shared/terminal/terminal";
 
 /** The newest release comes first. */
 export type Releases = Parsed<readonly HistoryEntry[]>;

@@ -13,11 +13,11 @@ import { describeStorage } from "../../components/host/facts/storage";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { hostList } from "../../components/shared/hostList";
-import { alike, wordedFor } from "../health/alike";
-import { type FleetObservation } from "../health/explain";
-import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
-import { observedLine } from "../health/observed";
-import { errorLines } from "../health/sinceStart";
+import { alike, wordedFor } from "../shared/health/alike";
+import { type FleetObservation } from "../shared/health/explain";
+import { type FleetStatus, type HostStatus } from "../shared/health/fleetStatus";
+import { observedLine } from "../shared/health/observed";
+import { errorLines } from "../shared/health/sinceStart";
 import { tunnelRemarks } from "./tunnelRemarks";
 
 const SHOWN_HOSTS = 3;

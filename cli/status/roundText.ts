@@ -5,8 +5,14 @@ import { describeQueue, describeUnread } from "../../components/fleet/work/queue
 import { type Link } from "../../components/fleet/work/types";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { hostList } from "../../components/shared/hostList";
-import { colour } from "../common/terminal";
-import { copyRows, describeLag, type RoundHost, serviceRows, standbyLine } from "../health/round";
+import {
+  copyRows,
+  describeLag,
+  type RoundHost,
+  serviceRows,
+  standbyLine,
+} from "../shared/health/round";
+import { colour } from "../shared/terminal/terminal";
 import { INDENT, indentedTable, labelled, moreRows, SHOWN_ROWS } from "./section";
 
 const SHOWN_HOSTS = 2;

@@ -9,12 +9,13 @@ import { describeQueue } from "../../components/fleet/work/queueText";
 import { describeActivity } from "../../components/fleet/work/text";
 import { groupBy } from "../../components/shared/groupBy";
 import { singleLine } from "../../components/shared/untrusted";
-import { foldColumns, renderTable } from "../common/table";
-import { colour } from "../common/terminal";
-import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
-import { describeRepair, isRepairing } from "../health/lastPass";
-import { byNumber } from "../health/providers";
-import { describeRollout } from "../health/rollout";
+import { type Adviser } from "../shared/advice/adviser";
+import { attentionOf } from "../shared/advice/attention";
+import { macRemarks, pendingLines } from "../shared/advice/codeConcerns";
+import { type FleetStatus, type HostStatus } from "../shared/health/fleetStatus";
+import { describeRepair, isRepairing } from "../shared/health/lastPass";
+import { byNumber } from "../shared/health/providers";
+import { describeRollout } from "../shared/health/rollout";
 import {
   concernLines,
   firstOf,
@@ -22,10 +23,9 @@ import {
   joinBlocks,
   nextLines,
   verdictLines,
-} from "../health/verdict";
-import { type Adviser } from "./adviser";
-import { attentionOf } from "./attention";
-import { macRemarks, pendingLines } from "./codeConcerns";
+} from "../shared/health/verdict";
+import { foldColumns, renderTable } from "../shared/terminal/table";
+import { colour } from "../shared/terminal/terminal";
 import { remarksOf } from "./remarks";
 import { labelled, SHOWN_CONCERNS, SHOWN_ROWS } from "./section";
 

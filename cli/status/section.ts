@@ -1,7 +1,7 @@
 /** Lays out the lines and tables below the table of hosts in `fleet status`. */
 
-import { renderTable } from "../common/table";
-import { colour } from "../common/terminal";
+import { renderTable } from "../shared/terminal/table";
+import { colour } from "../shared/terminal/terminal";
 
 /** Scripts find a host's state by the name at the start of a line, so all other rows are indented. */
 export const INDENT = "  ";

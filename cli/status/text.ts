@@ -9,21 +9,20 @@ import { type OpenNames } from "../../components/features/tunnels/openNames";
 import { describeLostContact } from "../../components/fleet/checks/leaderContact";
 import { describeCheck } from "../../components/fleet/checks/text";
 import { NOBODY_ASKED, describeNoContact } from "../../components/fleet/conditions/noContact";
-import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { minute } from "../../components/fleet/report/text";
-import { isBroken } from "../../components/fleet/voters/leadership";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
-import { foldColumns, renderTable } from "../common/table";
-import { colour } from "../common/terminal";
-import { type FleetStatus, type HostStatus, type LeaderStatus } from "../health/fleetStatus";
-import { describeRepair } from "../health/lastPass";
-import { byProvider, type Trouble } from "../health/providers";
-import { describeCommits, describeRollout } from "../health/rollout";
-import { concernLines, joinBlocks, nextLines, verdictLines } from "../health/verdict";
-import { type Adviser, plainAdviser } from "./adviser";
-import { attentionOf } from "./attention";
-import { macRemarks } from "./codeConcerns";
+import { type Adviser, plainAdviser } from "../shared/advice/adviser";
+import { attentionOf } from "../shared/advice/attention";
+import { macRemarks } from "../shared/advice/codeConcerns";
+import { type FleetStatus, type HostStatus } from "../shared/health/fleetStatus";
+import { describeRepair } from "../shared/health/lastPass";
+import { leaderLines } from "../shared/health/leaderLines";
+import { byProvider, type Trouble } from "../shared/health/providers";
+import { describeCommits, describeRollout } from "../shared/health/rollout";
+import { concernLines, joinBlocks, nextLines, verdictLines } from "../shared/health/verdict";
+import { foldColumns, renderTable } from "../shared/terminal/table";
+import { colour } from "../shared/terminal/terminal";
 import { newErrorRemarks, observedRemarks } from "./remarks";
 import { copyLines, queueLines, roundLines, serviceLines } from "./roundText";
 import { labelled } from "./section";
@@ -131,14 +130,6 @@ function sectionLines(status: FleetStatus, width: number, adviser: Adviser): str
       (line, index) => `${index === 0 ? "cost    " : "        "} ${line}`,
     ),
     ...unmanaged.map((node) => `\n${describeUnmanaged(node)}`),
-  ];
-}
-
-export function leaderLines(leader: LeaderStatus): string[] {
-  const text = describeLeadership(leader);
-  return [
-    `leader   ${isBroken(leader) ? colour.red(text) : text}`,
-    ...leader.warnings.map((warning) => `         ${warning}`),
   ];
 }
 

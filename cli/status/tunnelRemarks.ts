@@ -1,7 +1,7 @@
 /** Says what `fleet status` has noticed about the use of Cloudflare's tunnels. Pure. */
 
 import { hostList } from "../../components/shared/hostList";
-import { type FleetStatus } from "../health/fleetStatus";
+import { type FleetStatus } from "../shared/health/fleetStatus";
 
 /** @param shown how many names a remark lists */
 export function tunnelRemarks({ hosts, leader, tunnels }: FleetStatus, shown: number): string[] {

@@ -4,8 +4,8 @@ import { jobCount } from "../../components/fleet/work/judge";
 import { describeActivity, describePercent, summarizeWork } from "../../components/fleet/work/text";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
-import { colour } from "../common/terminal";
-import { type HostStatus } from "../health/fleetStatus";
+import { type HostStatus } from "../shared/health/fleetStatus";
+import { colour } from "../shared/terminal/terminal";
 import { indentedTable } from "./section";
 
 const COLUMNS = ["HOST", "JOBS", "GPU", "MEMORY", "DISK", "GAME", "MODEL", "NOTE"];

@@ -6,8 +6,8 @@ import { isTailnetIPv4 } from "../../hosts/fields";
 import { deviceName } from "../../hosts/plan/deviceName";
 import { type FleetId, inFleet } from "../../hosts/plan/fleetId";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { type HostEntry } from "../yamlEdit/newHosts";
-import { type SeenDevice } from "./match";
+import { type SeenDevice } from "../shared/providerLists/tailnetDevices";
+import { type HostEntry } from "./newHosts";
 
 /**
  * Returns a disabled entry for each connected device, which has the device's name and is reached over the tailnet.

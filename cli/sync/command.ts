@@ -2,8 +2,8 @@
 
 import { Command, Option } from "commander";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { notes } from "../common/helpText";
-import { inventoryOption, stackOption } from "../stack/settings";
+import { notes } from "../shared/options/helpText";
+import { inventoryOption, stackOption } from "../shared/stack/settings";
 import { type SyncProviderOptions } from "./provider";
 import { type SyncOptions } from "./run";
 

@@ -6,12 +6,12 @@ import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { PRICE_KEY } from "../../hosts/price";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type Instance } from "../../hosts/providers/instance";
-import { type HostEntry } from "../yamlEdit/newHosts";
-import { gpuValues } from "./gpus";
+import { gpuValues } from "../shared/providerLists/gpus";
+import { currencyOfList, priceValues } from "../shared/providerLists/prices";
+import { type InstanceList } from "../shared/providerLists/readList";
 import { matchInstances } from "./matchInstances";
 import { hasOtherPublicHost, isAt, movedTo, usesPublicAddress } from "./movedTo";
-import { currencyOfList, priceValues } from "./prices";
-import { type InstanceList } from "./readList";
+import { type HostEntry } from "./newHosts";
 import { coversHost, scopeValues } from "./scope";
 import { markHost, type MarkedStatus, type StatusValues, unmarkHost } from "./statusMark";
 

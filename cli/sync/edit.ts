@@ -1,9 +1,9 @@
 /** Changes `tailscale_ip` in the inventory's text. */
 
 import { editDiff } from "../../components/shared/diff";
-import { type EditedHosts, editHosts, type HostEdit } from "../yamlEdit/hostField";
-import { type HostField } from "../yamlEdit/setKey";
-import { type HostAddress } from "./match";
+import { type EditedHosts, editHosts, type HostEdit } from "../shared/fileEdits/hostField";
+import { type HostField } from "../shared/fileEdits/setKey";
+import { type HostAddress } from "../shared/providerLists/tailnetDevices";
 
 const FIELD: HostField = {
   name: "tailscale_ip",

@@ -2,8 +2,8 @@
 
 import { PRICE_KEY } from "../../hosts/price";
 import { INSTANCE_ID_KEYS, SCOPE_KEY } from "../../hosts/providers";
-import { editHosts } from "../yamlEdit/hostField";
-import { type HostField } from "../yamlEdit/setKey";
+import { editHosts } from "../shared/fileEdits/hostField";
+import { type HostField } from "../shared/fileEdits/setKey";
 import { type EntryUpdate } from "./decideInstances";
 
 const SSH = ["ssh_host", "ssh_port", "ssh_user", "ssh_key", "ssh_jump", "ssh_host_key"];

@@ -2,7 +2,7 @@
 
 import { type PlanOptions } from "../../hosts/plan/planFleet";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { enableHosts } from "../enable/edit";
+import { enableHosts } from "../shared/inventory/enableHosts";
 import { type InstanceDecision } from "./decideInstances";
 
 export interface EnabledNew {

@@ -3,9 +3,9 @@
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { hostList } from "../../components/shared/hostList";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { renderHosts } from "../yamlEdit/newHosts";
+import { type InstanceList } from "../shared/providerLists/readList";
 import { type InstanceDecision } from "./decideInstances";
-import { type InstanceList } from "./readList";
+import { renderHosts } from "./newHosts";
 
 export interface SyncOutcome {
   readonly refused: readonly string[];

@@ -9,16 +9,21 @@ import { textDiff } from "../../components/shared/diff";
 import { hostList } from "../../components/shared/hostList";
 import { providerTag, voterTag } from "../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { planOrErrors, readInventory } from "../common/inventoryFile";
-import { printJson } from "../common/terminal";
-import { UsageError } from "../common/usageError";
-import { loadStackContext } from "../stack/settings";
-import { replaceFile } from "../trust/replaceFile";
-import { addHosts, renderHosts } from "../yamlEdit/newHosts";
+import { replaceFile } from "../shared/fileEdits/replaceFile";
+import { planOrErrors, readInventory } from "../shared/inventory/inventoryFile";
+import {
+  fromApi,
+  type Matching,
+  matchDevices,
+  type SeenDevice,
+} from "../shared/providerLists/tailnetDevices";
+import { loadStackContext } from "../shared/stack/settings";
+import { printJson } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
 import { adoptDevices } from "./adopt";
 import { editAddresses } from "./edit";
 import { leftAtFormerAddresses } from "./formerAddresses";
-import { fromApi, type Matching, matchDevices, type SeenDevice } from "./match";
+import { addHosts, renderHosts } from "./newHosts";
 import { nextStep } from "./providerReport";
 import { tailscaleAccess } from "./tailscaleAccess";
 

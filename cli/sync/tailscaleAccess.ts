@@ -6,9 +6,9 @@ import {
   apiAccess,
   TAILSCALE_SETTINGS,
 } from "../../components/features/tailnet/credentials";
-import { UsageError } from "../common/usageError";
-import { readStackConfig } from "../stack/config";
-import { hasEnvironment, peekStackFiles } from "../stack/files";
+import { readStackConfig } from "../shared/stack/config";
+import { hasEnvironment, peekStackFiles } from "../shared/stack/files";
+import { UsageError } from "../shared/terminal/usageError";
 
 /**
  * Prefers the environment's credentials, because the stack's need Pulumi and the passphrase.

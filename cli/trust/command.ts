@@ -1,10 +1,10 @@
 /** `fleet trust` records the hosts' keys in the inventory, for review with the change that adds them. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
-import { UsageError } from "../common/usageError";
-import { inventoryOption, stackOption } from "../stack/settings";
-import { type TrustOptions } from "./run";
+import { type TrustOptions } from "../shared/hostKeys/pinKeys";
+import { notes } from "../shared/options/helpText";
+import { inventoryOption, stackOption } from "../shared/stack/settings";
+import { UsageError } from "../shared/terminal/usageError";
 
 const collect = (name: string, names: readonly string[]): string[] => [...names, name];
 

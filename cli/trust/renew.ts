@@ -9,12 +9,12 @@ import { keepHostKeysText, renewHostKeysText } from "../../components/host/opera
 import { sshConnector } from "../../components/host/sshConnector";
 import { singleLine } from "../../components/shared/untrusted";
 import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
-import { readInventory } from "../common/inventoryFile";
-import { UsageError } from "../common/usageError";
-import { findTarget, type InventoryOptions, type Target } from "../remote/target";
-import { loadStackContext } from "../stack/settings";
-import { recordHostKeys } from "./record";
-import { replaceFile } from "./replaceFile";
+import { replaceFile } from "../shared/fileEdits/replaceFile";
+import { recordHostKeys } from "../shared/hostKeys/record";
+import { readInventory } from "../shared/inventory/inventoryFile";
+import { findTarget, type InventoryOptions, type Target } from "../shared/remote/target";
+import { loadStackContext } from "../shared/stack/settings";
+import { UsageError } from "../shared/terminal/usageError";
 
 /** A command may take this many milliseconds. The host waits for two minutes. */
 const TIMEOUT_MS = 60_000;

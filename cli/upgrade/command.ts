@@ -1,8 +1,8 @@
 /** `fleet upgrade` saves the stack's state, installs a newer version, and shows what that changes on the hosts. */
 
 import { Command } from "commander";
-import { notes } from "../common/helpText";
-import { applyLimit, limitOption, type LimitOptions } from "../common/limitOption";
+import { notes } from "../shared/options/helpText";
+import { applyLimit, limitOption, type LimitOptions } from "../shared/options/limitOption";
 import { type UpgradeOptions } from "./run";
 
 export function upgradeCommand(): Command {

@@ -1,9 +1,9 @@
 /** Runs the preview of the version that was just installed. It may be any version, so only public options are used. */
 
 import { withoutValues } from "../../components/fleet/plan/text";
-import { canAsk } from "../common/confirm";
-import { foreground } from "../common/foreground";
-import { askForPassphrase } from "../secrets/session";
+import { askForPassphrase } from "../shared/stack/session";
+import { canAsk } from "../shared/terminal/confirm";
+import { foreground } from "../shared/terminal/foreground";
 import { summarizePreview } from "./summary";
 
 /**

@@ -3,12 +3,12 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isOlder } from "../../components/shared/version";
-import { foreground } from "../common/foreground";
-import { UsageError } from "../common/usageError";
-import { PULUMI_EXIT_CODE } from "../engine/recapLast";
-import { allowSource, forbidFetching, NPMRC } from "../init/npmrc";
-import { allowUnbuiltPackages } from "../init/pnpm";
-import { stackForPulumi } from "../stack/choice";
+import { allowSource, forbidFetching, NPMRC } from "../shared/project/npmrc";
+import { allowUnbuiltPackages } from "../shared/project/pnpm";
+import { PULUMI_EXIT_CODE } from "../shared/pulumiRuns/recapLast";
+import { stackForPulumi } from "../shared/stack/choice";
+import { foreground } from "../shared/terminal/foreground";
+import { UsageError } from "../shared/terminal/usageError";
 import { previewBriefly } from "./preview";
 import { saveState } from "./saveState";
 

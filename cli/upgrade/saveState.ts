@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { writersOf } from "../../components/fleet/common/record";
 import { writtenBySchema } from "../../components/shared/version";
-import { exportState } from "../stack/state";
+import { exportState } from "../shared/stack/state";
 
 const SAVED_STATES = "saved-states";
 

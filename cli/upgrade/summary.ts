@@ -1,7 +1,7 @@
 /** Sums up `pulumi preview --json` in a few lines, however many hosts there are. Pure. */
 
 import { nameInUrn } from "../../components/fleet/common/record";
-import { parsePreview, type Preview } from "../engine/previewJson";
+import { parsePreview, type Preview } from "../shared/pulumiRuns/previewJson";
 
 /** Matches our components and the hosts' commands, whose deletion removes nothing. They are named last. */
 const ONLY_IN_STATE = /p2p:components:\w+(\$command:remote:Command)?::/;

@@ -71,7 +71,7 @@ export interface ListFormat {
   readonly read: (item: unknown) => Instance;
 }
 
-/** Says where a page has the fields of `Paging` in cli/sync/paging.ts. Dots separate nested keys. */
+/** Says where a page has the fields of `Paging` in cli/shared/providerLists/paging.ts. Dots separate nested keys. */
 export interface PagingKeys {
   readonly next: readonly string[];
   readonly hasMore?: readonly string[];

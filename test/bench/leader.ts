@@ -11,7 +11,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { requestOf } from "../../cli/common/statusRequest";
+import { requestOf } from "../../cli/shared/remote/statusRequest";
 import { type Facts } from "../../components/host/facts";
 import { probeScript } from "../../components/host/remoteText";
 import { type RunResult } from "../../lab/fleet/run";

@@ -1,6 +1,6 @@
 import { HtmlRenderer, Parser } from "commonmark";
 import { renderCheck, renderPreview } from "../../cli/ci/markdown";
-import { foreground } from "../../cli/common/foreground";
+import { foreground } from "../../cli/shared/terminal/foreground";
 
 const TEXT = "python app/__main__.py --to @alice #123 > <b>log";
 const FAILED = { stack: "prod", code: 1, recap: null, output: "" };

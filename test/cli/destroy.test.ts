@@ -5,8 +5,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { foreground } from "../../cli/common/foreground";
-import { launchProgram } from "../../cli/engine/runProgram";
+import { launchProgram } from "../../cli/shared/pulumiRuns/runProgram";
+import { foreground } from "../../cli/shared/terminal/foreground";
 import { recapVariable } from "../../components/fleet/common/recapFile";
 import { FLEET_TYPE, packRecord } from "../../components/fleet/common/record";
 import { type RunRecap } from "../../components/fleet/report/commits";
@@ -17,9 +17,9 @@ import { commandsToRun } from "../docs/commandsToRun";
 import { SimulatedStack, withoutWaiting } from "../simulation/stack";
 import { fleet } from "./inProcess";
 
-jest.mock("../../cli/engine/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../cli/shared/pulumiRuns/runProgram", () => ({ launchProgram: jest.fn() }));
 jest.mock("../../components/host/sshConnector");
-jest.mock("../../cli/common/foreground", () => ({ foreground: jest.fn() }));
+jest.mock("../../cli/shared/terminal/foreground", () => ({ foreground: jest.fn() }));
 withoutWaiting();
 
 const HOSTS = ["h1", "h2", "h3", "w1"];

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { enableHosts } from "../../cli/enable/edit";
+import { enableHosts } from "../../cli/shared/inventory/enableHosts";
 import { loadInventory } from "../../hosts/inventory";
 import { run } from "../../lab/fleet/run";
 import { makeKeys, pinOf, startServer } from "../components/ssh/sshServer";

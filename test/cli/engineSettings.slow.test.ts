@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PROGRAM } from "../../cli/init/project";
+import { PROGRAM } from "../../cli/shared/project/program";
 import { run } from "../../lab/fleet/run";
 import { root } from "./run";
 

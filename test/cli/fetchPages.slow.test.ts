@@ -1,11 +1,11 @@
-import * as client from "../../cli/sync/fetchPages";
+import * as client from "../../cli/shared/providerLists/fetchPages";
 import { type ProviderName } from "../../hosts/providers";
 import { addressOf, inventory, KEY, ProviderApi, range, type Reply } from "./providerMock";
 import { syncAndWrite } from "./syncRun";
 
 // The command can reach only the mock.
-jest.mock("../../cli/sync/fetchPages", () => {
-  const real = jest.requireActual<typeof client>("../../cli/sync/fetchPages");
+jest.mock("../../cli/shared/providerLists/fetchPages", () => {
+  const real = jest.requireActual<typeof client>("../../cli/shared/providerLists/fetchPages");
   const fetchPages = (provider: ProviderName) => {
     const environment = { [real.LIST_APIS[provider]?.variable ?? ""]: mockKey };
     return real.fetchPages(provider, environment, mockApi.origin, { pause: 1 });
@@ -121,7 +121,9 @@ it.each([404, 500])("names a pod whose own request gets %d", async (status) => {
 });
 
 it("needs a key and an API, and reports one that does not answer", async () => {
-  const { fetchPages } = jest.requireActual<typeof client>("../../cli/sync/fetchPages");
+  const { fetchPages } = jest.requireActual<typeof client>(
+    "../../cli/shared/providerLists/fetchPages",
+  );
   const stopped = new ProviderApi();
   await stopped.start();
   await stopped.stop();

@@ -1,9 +1,9 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { importAnsible } from "../../cli/import/ansible";
 import { renderInventory } from "../../cli/import/run";
-import { importSshConfig } from "../../cli/import/sshConfig";
+import { importAnsible } from "../../cli/shared/importers/ansible";
+import { importSshConfig } from "../../cli/shared/importers/sshConfig";
 import { loadInventory } from "../../hosts/inventory";
 import { fleet } from "./inProcess";
 

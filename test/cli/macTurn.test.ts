@@ -2,8 +2,8 @@
 
 import { stringify } from "yaml";
 import { withMembers } from "../../cli/deploy/deployment";
-import { FLEET_HOLDS, whyRunHolds, whyVoteIsNeeded } from "../../cli/mac/holds";
-import { type MacResult } from "../../cli/mac/turn";
+import { FLEET_HOLDS, whyRunHolds, whyVoteIsNeeded } from "../../cli/shared/mac/holds";
+import { type MacResult } from "../../cli/shared/mac/turn";
 import { catalogue } from "../../components/fleet/conditions/catalogue";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Facts } from "../../components/host/facts";

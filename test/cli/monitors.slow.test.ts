@@ -6,7 +6,7 @@ import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { tellOfPreview } from "../../cli/monitors/tellPreview";
+import { tellOfPreview } from "../../cli/ci/tellPreview";
 import { durationOf, silencedOf, labelOf, type Silence } from "../../cli/silence/silence";
 import { type Series, stretches } from "../../cli/status/history";
 import { type FleetPlan } from "../../hosts/plan/types";

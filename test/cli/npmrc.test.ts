@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { allowSource, forbidFetching } from "../../cli/init/npmrc";
+import { allowSource, forbidFetching } from "../../cli/shared/project/npmrc";
 
 let folder: string;
 beforeEach(() => (folder = mkdtempSync(join(tmpdir(), "npmrc-"))));

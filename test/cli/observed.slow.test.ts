@@ -1,6 +1,6 @@
 /** Stalls and memory shortages in `fleet status` and `fleet why`, against SSH servers in this process. */
 
-import { type FleetStatus } from "../../cli/health/fleetStatus";
+import { type FleetStatus } from "../../cli/shared/health/fleetStatus";
 import { type Facts } from "../../components/host/facts";
 import { WORKING } from "../components/fleet/work/cases";
 import { MockFleet } from "./mockFleet";

@@ -1,9 +1,9 @@
 /** The decisions of `fleet rollback`, `restart` and `drain`. */
 
-import { type ReleaseMove } from "../../cli/control/rollbackPlan";
-import { runWaves, type WaveOptions } from "../../cli/control/waves";
-import { adviceOnSettings } from "../../cli/operate/pinAdvice";
-import { waitForJobs } from "../../cli/control/waitForJobs";
+import { adviceOnSettings } from "../../cli/rollback/pinAdvice";
+import { type ReleaseMove } from "../../cli/shared/restarts/rollbackPlan";
+import { waitForJobs } from "../../cli/shared/restarts/waitForJobs";
+import { runWaves, type WaveOptions } from "../../cli/shared/restarts/waves";
 import { withReleases } from "../../cli/status/history";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";

@@ -6,11 +6,11 @@ import {
   cloudflareOrphans,
   type CloudflareScope,
   removeFromCloudflare,
-} from "../../cli/orphans/cloudflare";
-import { findAndRemove } from "../../cli/orphans/run";
-import { stateOf } from "../../cli/orphans/stack";
-import { deviceOrphans, keyOrphans, type TailnetScope } from "../../cli/orphans/tailnet";
-import { parseState } from "../../cli/stack/state";
+} from "../../cli/shared/leftovers/cloudflare";
+import { findAndRemove } from "../../cli/shared/leftovers/findAndRemove";
+import { stateOf } from "../../cli/shared/leftovers/stack";
+import { deviceOrphans, keyOrphans, type TailnetScope } from "../../cli/shared/leftovers/tailnet";
+import { parseState } from "../../cli/shared/stack/state";
 import { type Device } from "../../components/features/tailnet/api";
 import { CloudflareApi } from "../../components/features/tunnels/api";
 import { recordComment } from "../../components/features/tunnels/survey";

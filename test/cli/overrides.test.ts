@@ -1,8 +1,8 @@
-import { launchProgram } from "../../cli/engine/runProgram";
+import { launchProgram } from "../../cli/shared/pulumiRuns/runProgram";
 import { recapWithFlags, withFlags } from "../../components/fleet/common/overrides";
 import { fleet } from "./inProcess";
 
-jest.mock("../../cli/engine/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../cli/shared/pulumiRuns/runProgram", () => ({ launchProgram: jest.fn() }));
 
 /** Returns Pulumi's words, followed by the overrides in its environment. */
 async function started(line: string): Promise<string> {

@@ -1,4 +1,4 @@
-import { clearPendingCreates } from "../../cli/engine/pendingCreates";
+import { clearPendingCreates } from "../../cli/shared/pulumiRuns/pendingCreates";
 
 // test/e2e/tunnelResources.soak.test.ts proves that the real CLI accepts the command and loses no object.
 

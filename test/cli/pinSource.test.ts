@@ -1,6 +1,6 @@
 import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
-import { mirrorSites, PinSource, type Sites } from "../../cli/pin/source";
+import { mirrorSites, PinSource, type Sites } from "../../cli/shared/programPins/source";
 import { sha256 } from "../../components/host/digest";
 import { sumOf, Vendors } from "./vendorServer";
 

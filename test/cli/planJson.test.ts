@@ -1,4 +1,4 @@
-import { planJson } from "../../cli/inventory/planJson";
+import { planJson } from "../../cli/plan/json";
 import { loadInventory } from "../../hosts/inventory";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
 

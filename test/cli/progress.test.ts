@@ -1,4 +1,4 @@
-import { probeProgress } from "../../cli/common/progress";
+import { probeProgress } from "../../cli/shared/terminal/progress";
 
 const WAITED = 2001;
 

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { choosePulumi } from "../../cli/stack/pulumi";
+import { choosePulumi } from "../../cli/shared/stack/pulumi";
 import { LabDirectory } from "../../lab/fleet/labDirectory";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { fleet, root } from "./run";

@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { recapLast } from "../../cli/engine/recapLast";
+import { recapLast } from "../../cli/shared/pulumiRuns/recapLast";
 import { recapVariable } from "../../components/fleet/common/recapFile";
 
 const recap = (light: string, reason: string) => ({

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ServerChannel } from "ssh2";
-import { RemoteOutput } from "../../cli/remote/hostOutput";
+import { RemoteOutput } from "../../cli/shared/remote/hostOutput";
 import { run } from "../../lab/fleet/run";
 import {
   type Keys,

@@ -6,9 +6,9 @@ import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { json } from "node:stream/consumers";
-import { repairStatus } from "../../cli/health/lastPass";
 import { takeConfirmedFiles } from "../../cli/repair/fetch";
 import { runPass } from "../../cli/repair/pass";
+import { repairStatus } from "../../cli/shared/health/lastPass";
 import { PROGRAM } from "../../components/features/repair/programDigest";
 import { newestRecords } from "../../components/features/repair/records";
 import { recapVariable } from "../../components/fleet/common/recapFile";
@@ -32,15 +32,15 @@ let pings: number;
 let quota: number;
 let base: string;
 
-jest.mock("../../cli/common/foreground", () => ({
+jest.mock("../../cli/shared/terminal/foreground", () => ({
   foreground: (...given: Call) => pulumi(...given),
 }));
-jest.mock("../../cli/stack/pulumi", () => ({
+jest.mock("../../cli/shared/stack/pulumi", () => ({
   choosePulumi: () => ({ command: "pulumi", env: {} }),
   runPulumi: () => "",
   parsePulumi: () => ({ deployment: {} }),
 }));
-jest.mock("../../cli/stack/fleetOutputs", () => ({
+jest.mock("../../cli/shared/stack/fleetOutputs", () => ({
   recordedOutputs: () => {
     const confirmed = { at: "2026-01-01T00:00:00Z", inputs: { [PROGRAM]: "same" }, rollbacks: [] };
     return new Map([["fleet", { repair: { confirmed }, sshHosts: { h1: "192.0.2.1" } }]]);
@@ -50,10 +50,10 @@ jest.mock("../../components/features/repair/programDigest", () => ({
   PROGRAM: "the program",
   programDigest: () => "same",
 }));
-jest.mock("../../cli/stack/settings", () => ({
+jest.mock("../../cli/shared/stack/settings", () => ({
   loadStackContext: () => ({ stack: "prod", settings: { repair: { lockMinutes: 60 } } }),
 }));
-jest.mock("../../cli/stack/config", () => ({
+jest.mock("../../cli/shared/stack/config", () => ({
   readStackConfig: () =>
     new Map([
       ["p2p:discordWebhook", `${base}/chat`],
@@ -61,8 +61,8 @@ jest.mock("../../cli/stack/config", () => ({
     ]),
 }));
 jest.mock("../../cli/repair/fetch");
-jest.mock("../../cli/monitors/tell", () => ({ tellMonitors: () => Promise.resolve([]) }));
-jest.mock("../../cli/control/hostSelection", () => {
+jest.mock("../../cli/shared/monitors/tell", () => ({ tellMonitors: () => Promise.resolve([]) }));
+jest.mock("../../cli/shared/restarts/hostSelection", () => {
   const host = { name: "h1", action: "deploy", voter: true, connection: { host: "192.0.2.1" } };
   const fleet = { shardPlan: { hosts: new Map([["h1", host]]) }, settings: { monitoring: null } };
   return { HostSelection: { open: () => fleet } };

@@ -1,7 +1,7 @@
 /** When `fleet repair --pause` and a rollback report a pause. The voters h1 to h3 and the workers w1 and w2 keep the notes. */
 
-import { type HostSelection } from "../../cli/control/hostSelection";
-import { pauseForRollback, setPause } from "../../cli/control/repairPause";
+import { type HostSelection } from "../../cli/shared/restarts/hostSelection";
+import { pauseForRollback, setPause } from "../../cli/shared/restarts/repairPause";
 import { recordHostsOf, readRecords } from "../../components/features/repair/records";
 
 const NAMES = ["h1", "h2", "h3", "w1", "w2"];
@@ -15,7 +15,9 @@ let off: readonly string[];
 let full: readonly string[];
 let notes: Record<string, string>;
 
-jest.mock("../../cli/control/hostSelection", () => ({ HostSelection: { open: () => fleet } }));
+jest.mock("../../cli/shared/restarts/hostSelection", () => ({
+  HostSelection: { open: () => fleet },
+}));
 jest.mock("../../components/host/sshConnector", () => ({
   withSsh: (use: (connector: object) => unknown) => use({ run: onHost }),
 }));

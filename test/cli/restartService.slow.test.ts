@@ -1,6 +1,6 @@
 /** `fleet restart --service` against SSH servers in this process. */
 
-import { type OperationReport } from "../../cli/control/results";
+import { type OperationReport } from "../../cli/shared/restarts/results";
 import { type TeamServiceFact } from "../../components/host/facts/teamServices";
 import { commandsToRun } from "../docs/commandsToRun";
 import { MockFleet } from "./mockFleet";

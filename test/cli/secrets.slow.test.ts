@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { missingCredentials } from "../../cli/secrets/credentials";
-import { needsOf } from "../../cli/secrets/needs";
+import { needsOf } from "../../cli/shared/stack/secretNeeds";
 import { FLEET_TYPE, packRecord } from "../../components/fleet/common/record";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";

@@ -1,9 +1,9 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exitCodeOf, type HostStatus } from "../../cli/health/fleetStatus";
-import { byProvider } from "../../cli/health/providers";
-import { withSince } from "../../cli/health/since";
+import { exitCodeOf, type HostStatus } from "../../cli/shared/health/fleetStatus";
+import { byProvider } from "../../cli/shared/health/providers";
+import { withSince } from "../../cli/shared/health/since";
 import { renderPage } from "../../cli/status/page";
 import { renderReleases } from "../../cli/status/releases";
 import { renderStatus } from "../../cli/status/text";

@@ -3,7 +3,7 @@
 import { readFileSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { type FleetStatus } from "../../cli/health/fleetStatus";
+import { type FleetStatus } from "../../cli/shared/health/fleetStatus";
 import { shellWord } from "../../hosts/shellWord";
 import { run } from "../../lab/fleet/run";
 import { itUnless, NEEDS_LINUX } from "../skip";

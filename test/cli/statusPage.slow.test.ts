@@ -1,4 +1,4 @@
-import { rolloutOf } from "../../cli/health/rollout";
+import { rolloutOf } from "../../cli/shared/health/rollout";
 import { renderPage } from "../../cli/status/page";
 import { type PathsStatus } from "../../components/features/paths/health";
 import { describeUnless } from "../skip";

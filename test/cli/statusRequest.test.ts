@@ -1,4 +1,4 @@
-import { requestOf } from "../../cli/common/statusRequest";
+import { requestOf } from "../../cli/shared/remote/statusRequest";
 import { factsRequest } from "../../components/host/compare";
 import { renderActivate, renderPrepare } from "../../components/host/render";
 import { planOf } from "../components/host/plans";

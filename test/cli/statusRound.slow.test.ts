@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type FleetStatus } from "../../cli/health/fleetStatus";
+import { type FleetStatus } from "../../cli/shared/health/fleetStatus";
 import { type Facts } from "../../components/host/facts";
 import { type WorkFact } from "../../components/host/facts/work";
 import { WORKING } from "../components/fleet/work/cases";

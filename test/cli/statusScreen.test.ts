@@ -1,7 +1,7 @@
 /** The short form of `fleet status`, judged from hosts' facts as in the command. */
 
-import { exitCodeOf } from "../../cli/health/fleetStatus";
-import { REMEDIES } from "../../cli/health/problems";
+import { exitCodeOf } from "../../cli/shared/health/fleetStatus";
+import { REMEDIES } from "../../cli/shared/health/problems";
 import { type FailedCheck } from "../../components/fleet/checks/text";
 import { type Problem } from "../../components/fleet/work/types";
 import { pathsFact } from "../../components/host/facts/network";

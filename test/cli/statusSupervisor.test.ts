@@ -1,4 +1,4 @@
-import { type FleetStatus } from "../../cli/health/fleetStatus";
+import { type FleetStatus } from "../../cli/shared/health/fleetStatus";
 import { MockFleet, NAMES } from "./mockFleet";
 
 const hosts = new MockFleet();

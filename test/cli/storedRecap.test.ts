@@ -1,5 +1,5 @@
-import { renderOutputs } from "../../cli/outputs";
-import { type StackOutputs } from "../../cli/stack/outputs";
+import { renderOutputs } from "../../cli/outputs/command";
+import { type StackOutputs } from "../../cli/shared/stack/outputs";
 import { type Recap } from "../../components/fleet/report/report";
 
 it("neither cuts nor wraps the command of a hold that 0.6.0 has stored", () => {

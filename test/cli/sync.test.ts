@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { parse } from "yaml";
+import { matchDevices, type SeenDevice } from "../../cli/shared/providerLists/tailnetDevices";
 import { adoptDevices } from "../../cli/sync/adopt";
 import { editAddresses } from "../../cli/sync/edit";
-import { matchDevices, type SeenDevice } from "../../cli/sync/match";
-import { addHosts } from "../../cli/yamlEdit/newHosts";
+import { addHosts } from "../../cli/sync/newHosts";
 import { loadInventory } from "../../hosts/inventory";
 import { fleet } from "./inProcess";
 

@@ -1,7 +1,7 @@
+import { readInstances } from "../../cli/shared/providerLists/readList";
 import { decideInstances } from "../../cli/sync/decideInstances";
 import { editEntries } from "../../cli/sync/editEntries";
 import { leftAtFormerAddresses } from "../../cli/sync/formerAddresses";
-import { readInstances } from "../../cli/sync/readList";
 import { loadInventory } from "../../hosts/inventory";
 
 const OLD = "203.0.113.7";

@@ -1,6 +1,6 @@
 /** Lists from a file or pipe: a host is marked as gone only if the list proves it. */
 
-import { readInstances } from "../../cli/sync/readList";
+import { readInstances } from "../../cli/shared/providerLists/readList";
 import { loadInventory } from "../../hosts/inventory";
 import { inventoryCopy } from "../../hosts/inventoryCopy";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";

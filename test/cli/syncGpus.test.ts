@@ -1,8 +1,8 @@
+import { listedGpu } from "../../cli/shared/providerLists/gpus";
+import { readInstances } from "../../cli/shared/providerLists/readList";
 import { decideInstances } from "../../cli/sync/decideInstances";
 import { editEntries } from "../../cli/sync/editEntries";
-import { listedGpu } from "../../cli/sync/gpus";
-import { readInstances } from "../../cli/sync/readList";
-import { addHosts } from "../../cli/yamlEdit/newHosts";
+import { addHosts } from "../../cli/sync/newHosts";
 import { nvidiaGpus } from "../../hosts/gpus";
 import { loadInventory } from "../../hosts/inventory";
 import { type ProviderName } from "../../hosts/providers";

@@ -1,4 +1,4 @@
-import { readInstances } from "../../cli/sync/readList";
+import { readInstances } from "../../cli/shared/providerLists/readList";
 import { type ProviderName } from "../../hosts/providers";
 import { type Instance } from "../../hosts/providers/instance";
 

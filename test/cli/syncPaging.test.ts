@@ -1,4 +1,4 @@
-import { findGaps, pagingOf } from "../../cli/sync/paging";
+import { findGaps, pagingOf } from "../../cli/shared/providerLists/paging";
 
 const gapsOf = (...ids: string[]) => findGaps([{ ...pagingOf({ total: 2 }), kind: "", ids }]);
 

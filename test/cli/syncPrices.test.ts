@@ -1,6 +1,6 @@
+import { readInstances } from "../../cli/shared/providerLists/readList";
 import { decideInstances } from "../../cli/sync/decideInstances";
 import { editEntries } from "../../cli/sync/editEntries";
-import { readInstances } from "../../cli/sync/readList";
 import { loadInventory } from "../../hosts/inventory";
 import { type ProviderName } from "../../hosts/providers";
 

@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { UsageError } from "../../cli/common/usageError";
+import { UsageError } from "../../cli/shared/terminal/usageError";
 import { runSyncProvider, type SyncProviderOptions } from "../../cli/sync/provider";
 import { type ProviderName } from "../../hosts/providers";
 

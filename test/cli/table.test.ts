@@ -1,4 +1,4 @@
-import { foldColumns, renderTable } from "../../cli/common/table";
+import { foldColumns, renderTable } from "../../cli/shared/terminal/table";
 
 const ROWS = [
   ["HOST", "PROVIDER", "ACTION", "LISTENS", "REASON"],

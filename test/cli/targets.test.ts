@@ -1,4 +1,4 @@
-import { withFleetTarget } from "../../cli/targets/arguments";
+import { withFleetTarget } from "../../cli/shared/pulumiRuns/fleetTarget";
 
 const ANY_FLEET = "--target=**p2p:components:Fleet::*";
 const STACK = "pulumi:pulumi:Stack";

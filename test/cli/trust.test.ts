@@ -9,10 +9,10 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { UsageError } from "../../cli/common/usageError";
-import { chooseHosts } from "../../cli/remote/choose";
+import { recordHostKeys } from "../../cli/shared/hostKeys/record";
+import { chooseHosts } from "../../cli/shared/remote/choose";
+import { UsageError } from "../../cli/shared/terminal/usageError";
 import { trustCommand } from "../../cli/trust/command";
-import { recordHostKeys } from "../../cli/trust/record";
 import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
 import { loadInventory } from "../../hosts/inventory";
 import {

@@ -1,4 +1,4 @@
-import { ask } from "../../cli/trust/run";
+import { ask } from "../../cli/shared/hostKeys/pinKeys";
 
 const question = jest.fn<Promise<string>, [string]>();
 const close = jest.fn();

@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
-import { withProgressLines } from "../../cli/common/progress";
-import { showsProgress, withProgress } from "../../cli/engine/upProgress";
+import { showsProgress, withProgress } from "../../cli/shared/pulumiRuns/upProgress";
+import { withProgressLines } from "../../cli/shared/terminal/progress";
 import { PROGRESS_VARIABLE } from "../../components/fleet/run/progress";
 import { eventually } from "../eventually";
 

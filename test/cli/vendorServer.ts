@@ -2,8 +2,8 @@
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { type AddressInfo } from "node:net";
-import { Site } from "../../cli/pin/site";
-import { type Sites } from "../../cli/pin/source";
+import { Site } from "../../cli/shared/programPins/site";
+import { type Sites } from "../../cli/shared/programPins/source";
 import { sha256 } from "../../components/host/digest";
 
 interface Release {

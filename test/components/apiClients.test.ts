@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { type AddressInfo, connect } from "node:net";
 import { Duplex } from "node:stream";
 import { ask } from "../../cli/ci/forge";
-import { fetchPages, LIST_APIS } from "../../cli/sync/fetchPages";
+import { fetchPages, LIST_APIS } from "../../cli/shared/providerLists/fetchPages";
 import { askMonitor } from "../../components/features/monitoring/request";
 import { TailnetHttp } from "../../components/features/tailnet/http";
 import { CloudflareHttp } from "../../components/features/tunnels/http";

@@ -1,6 +1,6 @@
 /** The example inventory works, a run without an inventory points to it, and the schema describes real output. */
 
-import { DEFAULT_INVENTORY } from "../../cli/common/inventoryFile";
+import { DEFAULT_INVENTORY } from "../../cli/shared/inventory/inventoryFile";
 import { readConfig } from "../../components/fleet/resources/config";
 import { planInventory } from "../../components/fleet/resources/inventory";
 import { stackSource } from "../../components/fleet/resources/source";

@@ -3,8 +3,8 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { recordedOutputs } from "../../cli/stack/fleetOutputs";
-import { parseState } from "../../cli/stack/state";
+import { recordedOutputs } from "../../cli/shared/stack/fleetOutputs";
+import { parseState } from "../../cli/shared/stack/state";
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { unpackCommit, hasCommit } from "../history";
 import { API_TOKEN, Loopback } from "../lab/cloudflare/loopback";

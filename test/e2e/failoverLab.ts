@@ -1,7 +1,7 @@
 /** A lab whose leader h1 has the standby h2, with RingRift's loop and copies, and failover after seconds. */
 
-import { type LeaderStatus } from "../../cli/health/fleetStatus";
 import { type PassReport } from "../../cli/repair/report";
+import { type LeaderStatus } from "../../cli/shared/health/fleetStatus";
 import { roundSettings } from "../../lab/fleet/roundSettings";
 import { until } from "../../lab/fleet/until";
 import { SERVICE } from "./hostCommands";

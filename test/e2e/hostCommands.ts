@@ -1,6 +1,6 @@
 /** `fleet drain`, `restart` and `rollback` on a leader and a container that trains. */
 
-import { type OperationReport } from "../../cli/control/results";
+import { type OperationReport } from "../../cli/shared/restarts/results";
 import { eventually } from "../eventually";
 import { type LabFleet } from "./labFleet";
 import { type SharedLab } from "./sharedLab";

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { type FleetStatus } from "../../cli/health/fleetStatus";
+import { type FleetStatus } from "../../cli/shared/health/fleetStatus";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
 import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type LeaderStatus } from "../../cli/health/fleetStatus";
+import { type LeaderStatus } from "../../cli/shared/health/fleetStatus";
 import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type FleetStatus } from "../../cli/health/fleetStatus";
+import { type FleetStatus } from "../../cli/shared/health/fleetStatus";
 import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
 import { silent } from "../../lab/fleet/progress";
 import { until } from "../../lab/fleet/until";

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type FleetStatus } from "../../cli/health/fleetStatus";
+import { type FleetStatus } from "../../cli/shared/health/fleetStatus";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { findAiService } from "../../lab/fleet/checkout";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";

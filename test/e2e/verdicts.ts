@@ -2,7 +2,7 @@
 
 import { readFileSync, rmSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { type FleetStatus, type HostStatus } from "../../cli/health/fleetStatus";
+import { type FleetStatus, type HostStatus } from "../../cli/shared/health/fleetStatus";
 import { recapVariable } from "../../components/fleet/common/recapFile";
 import { type Recap } from "../../components/fleet/report/report";
 import { DISK_FREE_SHARE } from "../../components/host/notes/disk";

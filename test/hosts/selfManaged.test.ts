@@ -1,6 +1,6 @@
-import { countFindings } from "../../cli/check";
-import { planJson } from "../../cli/inventory/planJson";
-import { renderPlan } from "../../cli/plan";
+import { countFindings } from "../../cli/check/command";
+import { renderPlan } from "../../cli/plan/command";
+import { planJson } from "../../cli/plan/json";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { REMEDIES } from "../../cli/health/problems";
+import { REMEDIES } from "../../cli/shared/health/problems";
 import { catalogue } from "../../components/fleet/conditions/catalogue";
 import { renderText } from "../../components/fleet/report/text";
 import "../../components/fleet/work/obstacles";

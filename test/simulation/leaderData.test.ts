@@ -1,6 +1,6 @@
 /** What a run does about the data when it moves the leader. test/e2e/leaderData.test.ts moves real files. */
 
-import { whyRunHolds } from "../../cli/mac/holds";
+import { whyRunHolds } from "../../cli/shared/mac/holds";
 import { RULES } from "../../components/features/copies/part";
 import { type Facts } from "../../components/host/facts";
 import { leads } from "../../lab/simulation/host";

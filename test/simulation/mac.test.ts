@@ -1,7 +1,7 @@
 /** What a run decides about a Mac. test/e2e/mac.soak.test.ts runs the installer itself. */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { whyTakenBack, whyUnproven } from "../../cli/mac/code";
+import { whyTakenBack, whyUnproven } from "../../cli/shared/mac/code";
 import { type NodeFolder, unpackFolder } from "../../components/features/selfManaged/packedFolder";
 import { describeWitnessedRefusals } from "../../components/fleet/work/activity";
 import { type TimedScript } from "../../components/host/connector";

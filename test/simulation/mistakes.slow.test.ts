@@ -1,7 +1,7 @@
 /** A run that sees a mistake does not carry it out. These fleets have a tailnet and tunnels. */
 
 import { join } from "node:path";
-import { rollback } from "../../cli/operate/rollback";
+import { rollback } from "../../cli/rollback/run";
 import { sshConnector } from "../../components/host/sshConnector";
 import { withoutWaiting } from "./stack";
 import { runCommand } from "./walk/commands";
@@ -168,7 +168,10 @@ it("revokes a host while the pinned commit is withdrawn", async () => {
   jest.spyOn(process.stdout, "write").mockReturnValue(true);
   world.caller = { fleet: "prod", started: [], mayChange: () => true };
   const { exitCode } = process;
-  await rollback([], { file, yes: true, json: true }).finally(() => (process.exitCode = exitCode));
+  const noDeploy = () => Promise.reject(new Error("a rollback with --json makes no deploy"));
+  await rollback([], { file, yes: true, json: true }, noDeploy).finally(
+    () => (process.exitCode = exitCode),
+  );
   prod.edit("c7", { status: "retired" });
   powerOff("c7");
   const run = await up();

@@ -1,7 +1,7 @@
 /** What runs, repair and status do about a host that cannot store files. */
 
-import { hostRound, judgeRound } from "../../cli/health/round";
 import { reportOf } from "../../cli/repair/report";
+import { hostRound, judgeRound } from "../../cli/shared/health/round";
 import { type FinishedPass } from "../../components/features/repair/state";
 import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type Facts } from "../../components/host/facts";

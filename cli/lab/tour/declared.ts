@@ -2,7 +2,7 @@
 
 import { type IngressRule } from "../../../components/features/tunnels/ingress";
 import { type SimulatedHost } from "../../../lab/simulation/host";
-import { exportState } from "../../stack/state";
+import { exportState } from "../../shared/stack/state";
 import { STACK } from "./project";
 
 interface Resource {

@@ -10,8 +10,8 @@ import { parse, stringify } from "yaml";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { SOCKET_VARIABLE } from "../../../lab/simulation/bridge";
 import { type Entry, hostKeyOf } from "../../../lab/simulation/inventory";
-import { DEFAULT_INVENTORY } from "../../common/inventoryFile";
-import { runPulumi } from "../../stack/pulumi";
+import { DEFAULT_INVENTORY } from "../../shared/inventory/inventoryFile";
+import { runPulumi } from "../../shared/stack/pulumi";
 
 export const STACK = "tour";
 const REPOSITORY = "RingRift";

@@ -7,11 +7,11 @@ import { canCreateNamespaces, machineFacts, whyNoLab } from "../../../lab/fleet/
 import { run } from "../../../lab/fleet/run";
 import { serveConnector } from "../../../lab/simulation/bridge";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
-import { foreground } from "../../common/foreground";
 import { deploy } from "../../deploy/run";
-import { readPin, writeCommit } from "../../deploy/sourcePin";
-import { launchProgram } from "../../engine/runProgram";
-import { runPulumi } from "../../stack/pulumi";
+import { launchProgram } from "../../shared/pulumiRuns/runProgram";
+import { runPulumi } from "../../shared/stack/pulumi";
+import { readPin, writeCommit } from "../../shared/stack/sourcePin";
+import { foreground } from "../../shared/terminal/foreground";
 import { startApis } from "./apis";
 import { networkLines, resourceLines, serviceLines, stackResources } from "./declared";
 import { commit, enterNewProject, exampleInventory, proposeHost, STACK } from "./project";

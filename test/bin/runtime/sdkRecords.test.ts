@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { recapLast } from "../../../cli/engine/recapLast";
+import { recapLast } from "../../../cli/shared/pulumiRuns/recapLast";
 
 const root = join(__dirname, "..", "..", "..");
 

@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RunError } from "@pulumi/pulumi";
 import { parse } from "yaml";
-import { canAsk, confirm } from "../../../cli/common/confirm";
 import { deploy, type DeployOptions } from "../../../cli/deploy/run";
-import { launchProgram } from "../../../cli/engine/runProgram";
+import { launchProgram } from "../../../cli/shared/pulumiRuns/runProgram";
+import { canAsk, confirm } from "../../../cli/shared/terminal/confirm";
 import { RECORDS_FOLDER } from "../../../components/features/repair/records";
 import { repairStateIn } from "../../../components/features/repair/state";
 import { recapVariable } from "../../../components/fleet/common/recapFile";
@@ -17,8 +17,11 @@ import { expectGolden } from "../../components/host/golden";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 import { Repository } from "./repository";
 
-jest.mock("../../../cli/engine/runProgram", () => ({ launchProgram: jest.fn() }));
-jest.mock("../../../cli/common/confirm", () => ({ canAsk: jest.fn(), confirm: jest.fn() }));
+jest.mock("../../../cli/shared/pulumiRuns/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../../cli/shared/terminal/confirm", () => ({
+  canAsk: jest.fn(),
+  confirm: jest.fn(),
+}));
 
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 const FILE = "Pulumi.prod.yaml";

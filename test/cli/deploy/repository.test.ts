@@ -6,8 +6,8 @@ import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type UsageError } from "../../../cli/common/usageError";
 import { withTarget } from "../../../cli/deploy/repository";
+import { type UsageError } from "../../../cli/shared/terminal/usageError";
 import { lacksCommit } from "../../../components/shared/gitClone";
 import { Repository } from "./repository";
 

@@ -1,7 +1,7 @@
 import { stepsAfter } from "../../../cli/deploy/advice";
 import { type Deployment } from "../../../cli/deploy/deployment";
 import { renderEnding } from "../../../cli/deploy/recapText";
-import { type MacResult } from "../../../cli/mac/turn";
+import { type MacResult } from "../../../cli/shared/mac/turn";
 import { asText, renderNext } from "../../../components/fleet/next/render";
 import { type RunRecap } from "../../../components/fleet/report/commits";
 

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { deploy } from "../../../cli/deploy/run";
-import { launchProgram } from "../../../cli/engine/runProgram";
+import { launchProgram } from "../../../cli/shared/pulumiRuns/runProgram";
 import { commitOf } from "../../../components/host/restart";
 import { type ActivatePresent } from "../../../components/host/spec";
 import { type Effect, effectsSince, shows, snapshot } from "../../components/fleet/plan/effects";
@@ -18,7 +18,7 @@ import { Dice } from "../../prediction";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 import { Repository } from "./repository";
 
-jest.mock("../../../cli/engine/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../../cli/shared/pulumiRuns/runProgram", () => ({ launchProgram: jest.fn() }));
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const SEEDS = Number(process.env["CASES"] ?? (isSoak ? 40 : 2));

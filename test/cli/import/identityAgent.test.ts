@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { importText } from "../../../cli/import/run";
+import { importText } from "../../../cli/shared/importers/importFile";
 import { fleet } from "../inProcess";
 
 const home = mkdtempSync(join(tmpdir(), "identity-agent-"));

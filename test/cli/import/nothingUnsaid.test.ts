@@ -2,7 +2,8 @@
 
 import { chmodSync, lstatSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { importFile, importText, runImport } from "../../../cli/import/run";
+import { runImport } from "../../../cli/import/run";
+import { importFile, importText } from "../../../cli/shared/importers/importFile";
 import { useFolders } from "./files";
 
 const folderWith = useFolders();

@@ -2,11 +2,11 @@
 
 import { stripVTControlCharacters } from "node:util";
 import { stringify } from "yaml";
-import { judgeCode } from "../../../cli/health/code";
-import { type FleetStatus, judgeFleet } from "../../../cli/health/fleetStatus";
-import { repairStatus } from "../../../cli/health/lastPass";
-import { rolloutOf } from "../../../cli/health/rollout";
-import { adviserFor } from "../../../cli/status/adviser";
+import { adviserFor } from "../../../cli/shared/advice/adviser";
+import { judgeCode } from "../../../cli/shared/health/code";
+import { type FleetStatus, judgeFleet } from "../../../cli/shared/health/fleetStatus";
+import { repairStatus } from "../../../cli/shared/health/lastPass";
+import { rolloutOf } from "../../../cli/shared/health/rollout";
 import { renderPage } from "../../../cli/status/page";
 import { renderScreen } from "../../../cli/status/screen";
 import { fleetCost, priceOf } from "../../../components/features/monitoring/cost/cost";

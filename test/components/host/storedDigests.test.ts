@@ -5,7 +5,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { planJson } from "../../../cli/inventory/planJson";
+import { planJson } from "../../../cli/plan/json";
 import { renderActivate, type RenderOptions } from "../../../components/host/render";
 import { loadInventory } from "../../../hosts/inventory";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";

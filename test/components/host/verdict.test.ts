@@ -1,4 +1,4 @@
-import { errorLines, sinceStart } from "../../../cli/health/sinceStart";
+import { errorLines, sinceStart } from "../../../cli/shared/health/sinceStart";
 import { notesOf } from "../../../components/fleet/run/warnings";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { parseFacts, parseVerdict } from "../../../components/host/verdict";

@@ -1,6 +1,6 @@
 import { renderPreview } from "../../../cli/ci/markdown";
-import { safeJson } from "../../../cli/common/terminal";
-import { RemoteOutput } from "../../../cli/remote/hostOutput";
+import { RemoteOutput } from "../../../cli/shared/remote/hostOutput";
+import { safeJson } from "../../../cli/shared/terminal/terminal";
 import { renderMarkdown } from "../../../components/fleet/report/markdown";
 import { type Recap } from "../../../components/fleet/report/report";
 import { clean, lines, text } from "../../../components/shared/untrusted";

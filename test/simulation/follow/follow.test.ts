@@ -1,8 +1,8 @@
 /** Checks that every kind of trouble has an entry, that the follower finds bad advice, and follows a few screens. */
 
 import "./standIns";
-import { TOPICS } from "../../../cli/health/concern";
-import { REMEDIES } from "../../../cli/health/problems";
+import { TOPICS } from "../../../cli/shared/health/concern";
+import { REMEDIES } from "../../../cli/shared/health/problems";
 import { STATES } from "../../../components/fleet/report/states";
 import { OBSTACLES } from "../../../components/fleet/work/obstacles";
 import { FAULT_SUMMARIES } from "../../../lab/hosts/faults/summaries";

@@ -2,7 +2,7 @@
 
 import "../walk/releases/team/standIns";
 import type * as cli from "../../../cli/main";
-import { type runSsh } from "../../../cli/remote/sshClient";
+import { type runSsh } from "../../../cli/shared/remote/sshClient";
 
 type Shell = (host: string, command: string) => { code: number; output: string };
 
@@ -21,7 +21,7 @@ jest.mock("../../../cli/main", () => ({
   },
 }));
 
-jest.mock("../../../cli/remote/sshClient", () => ({
+jest.mock("../../../cli/shared/remote/sshClient", () => ({
   runSsh(...[{ name }, command = ""]: Parameters<typeof runSsh>) {
     const { code, output } = shell(name, command);
     process.stdout.write(output);

@@ -3,8 +3,8 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { foreground } from "../../../cli/common/foreground";
-import { launchProgram } from "../../../cli/engine/runProgram";
+import { launchProgram } from "../../../cli/shared/pulumiRuns/runProgram";
+import { foreground } from "../../../cli/shared/terminal/foreground";
 import { recapVariable } from "../../../components/fleet/common/recapFile";
 import { type RunRecap } from "../../../components/fleet/report/commits";
 import { withSsh } from "../../../components/host/sshConnector";
@@ -13,9 +13,9 @@ import { type Command, runCommand, writePulumi } from "../walk/commands";
 import { type Machine } from "../walk/machine";
 import { World } from "../walk/world";
 
-jest.mock("../../../cli/engine/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../../cli/shared/pulumiRuns/runProgram", () => ({ launchProgram: jest.fn() }));
 jest.mock("../../../components/host/sshConnector");
-jest.mock("../../../cli/common/foreground", () => ({ foreground: jest.fn() }));
+jest.mock("../../../cli/shared/terminal/foreground", () => ({ foreground: jest.fn() }));
 
 export type Fault = Pick<Command, "failing" | "killedAfter" | "skipsCheckpoints">;
 /** `search` is the look at the APIs with which the command ends. */

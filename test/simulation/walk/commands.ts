@@ -3,8 +3,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { UsageError } from "../../../cli/common/usageError";
 import { runOrphans } from "../../../cli/orphans/run";
+import { UsageError } from "../../../cli/shared/terminal/usageError";
 import { FleetResource } from "../../../components/fleet/converge/fleetResource";
 import { renderText } from "../../../components/fleet/report/text";
 import { resolveInput, stackSource } from "../../../components/fleet/resources/source";

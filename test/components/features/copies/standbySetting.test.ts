@@ -1,7 +1,7 @@
 /** `p2p:standby`, and what commands say about its copy. */
 
-import { hostRound, judgeRound } from "../../../../cli/health/round";
 import { describeMove } from "../../../../cli/leader/data";
+import { hostRound, judgeRound } from "../../../../cli/shared/health/round";
 import { copyTable } from "../../../../cli/status/pageRound";
 import { copyLines } from "../../../../cli/status/roundText";
 import { renderRules } from "../../../../components/features/copies/part";

@@ -1,6 +1,6 @@
 /** Fleets of earlier versions have no record of their deploys, and still go back by their hosts' histories. */
 
-import { stepInRollback } from "../../../../cli/control/rollbackSteps";
+import { stepInRollback } from "../../../../cli/shared/restarts/rollbackSteps";
 import { Deploys } from "../../../../components/fleet/deploys/deploys";
 import { chooseRollback } from "../../../../components/fleet/deploys/wayBack";
 import { type Facts } from "../../../../components/host/facts";

@@ -1,4 +1,4 @@
-import { judgeFleet } from "../../../../cli/health/fleetStatus";
+import { judgeFleet } from "../../../../cli/shared/health/fleetStatus";
 import { type Facts } from "../../../../components/host/facts";
 import { startWarnings } from "../../../../components/host/notes/start";
 import { type FleetPlan } from "../../../../hosts/plan/types";

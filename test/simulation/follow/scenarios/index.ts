@@ -4,7 +4,7 @@
  * failover needs a standby's copy. test/e2e/tunnelDrift.test.ts and test/e2e/failover.test.ts have them.
  */
 
-import { type TOPICS } from "../../../../cli/health/concern";
+import { type TOPICS } from "../../../../cli/shared/health/concern";
 import { type SimulatedScenario } from "../world";
 import { ENDINGS } from "./endings";
 import { OF_FLEET } from "./fleet";

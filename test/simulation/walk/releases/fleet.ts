@@ -3,10 +3,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type OperationReport } from "../../../../cli/control/results";
-import { rollback } from "../../../../cli/operate/rollback";
-import { type Recap } from "../../../../components/fleet/report/report";
+import { rollback } from "../../../../cli/rollback/run";
+import { type OperationReport } from "../../../../cli/shared/restarts/results";
 import { withNamedRef } from "../../../../components/fleet/deploys/namedCommit";
+import { type Recap } from "../../../../components/fleet/report/report";
 import { renderText } from "../../../../components/fleet/report/text";
 import { type ActivatePresent } from "../../../../components/host/spec";
 import { sshConnector } from "../../../../components/host/sshConnector";
@@ -160,7 +160,9 @@ export class ReleasingFleet extends SimulatedStack {
     ];
     const { exitCode } = process;
     try {
-      await rollback(names, { file, yes: true, json: true, dryRun });
+      await rollback(names, { file, yes: true, json: true, dryRun }, () =>
+        Promise.reject(new Error("a rollback with --json makes no deploy")),
+      );
       return JSON.parse(printed) as OperationReport;
     } finally {
       for (const spy of spies) spy.mockRestore();

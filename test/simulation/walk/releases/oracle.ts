@@ -1,6 +1,6 @@
 /** Judges runs and rollbacks by what the hosts were told and what they run. It reads none of the product's records. */
 
-import { type OperationReport } from "../../../../cli/control/results";
+import { type OperationReport } from "../../../../cli/shared/restarts/results";
 import { type Activation, type ReleasingFleet, type Up, type UpResult } from "./fleet";
 
 /** Nothing is expected of code that is `unknown`. */

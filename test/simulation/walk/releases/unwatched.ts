@@ -1,6 +1,6 @@
 /** Judges what hosts do by themselves between commands. It reads none of the product's records. */
 
-import { type OperationReport } from "../../../../cli/control/results";
+import { type OperationReport } from "../../../../cli/shared/restarts/results";
 import { type ReleasingFleet, type Up, type UpResult } from "./fleet";
 
 const EXPIRY_MS = 12 * 3_600_000;

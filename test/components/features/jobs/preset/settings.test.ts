@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { presetJson, renderPreset } from "../../../../../cli/inventory/planPreset";
-import { mistakeOf, refuseOrWarn } from "../../../../../cli/stack/mistakes";
+import { presetJson, renderPreset } from "../../../../../cli/plan/preset";
+import { mistakeOf, refuseOrWarn } from "../../../../../cli/shared/stack/mistakes";
 import { conflictsIn } from "../../../../../components/features/jobs/secretEnv";
 import { readShardSettings } from "../../../../../components/fleet/run/shard/sharedSettings";
 import { presetVariables, uselessRemovals } from "../../../../../components/fleet/settings/preset";

@@ -1,6 +1,6 @@
 /** Whose a device or a rule is, and what becomes of it. test/simulation/walk has whole runs. */
 
-import { deviceOrphans, tailnetOrphans } from "../../../../../cli/orphans/tailnet";
+import { deviceOrphans, tailnetOrphans } from "../../../../../cli/shared/leftovers/tailnet";
 import { TailnetPolicy } from "../../../../../components/features/tailnet/access/policy";
 import { type Device, type TailnetApi } from "../../../../../components/features/tailnet/api";
 import {

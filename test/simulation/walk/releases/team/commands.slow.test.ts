@@ -1,7 +1,7 @@
 /** What the walk cannot type: answers on a terminal, Ctrl-C, and a failed command's screens. */
 
 import "./standIns";
-import type * as prompts from "../../../../../cli/common/confirm";
+import type * as prompts from "../../../../../cli/shared/terminal/confirm";
 import { withoutWaiting } from "../../../stack";
 import { simulateDate } from "../../search";
 import { Operator } from "./operator";
@@ -44,7 +44,7 @@ function nextJobsOn(...names: string[]): number[] {
 /** Gives the command a terminal, and returns the questions that it asks. */
 function answer(...answers: boolean[]): string[] {
   const asked: string[] = [];
-  const module = jest.requireMock<typeof prompts>("../../../../../cli/common/confirm");
+  const module = jest.requireMock<typeof prompts>("../../../../../cli/shared/terminal/confirm");
   jest.spyOn(module, "canAsk").mockReturnValue(true);
   jest.spyOn(module, "confirm").mockImplementation((question) => {
     asked.push(question.trim());
@@ -297,7 +297,7 @@ it("holds a trainer that switches, or stops answering, while a rollback asks", a
   rest("w3");
   await runWithMac(`deploy ${fleet.push("good")} --yes`);
   answer();
-  const module = jest.requireMock<typeof prompts>("../../../../../cli/common/confirm");
+  const module = jest.requireMock<typeof prompts>("../../../../../cli/shared/terminal/confirm");
   jest.spyOn(module, "confirm").mockImplementationOnce(() => {
     fleet.hosts.withoutSsh.add("w2");
     return Promise.resolve(nextJobsOn("w1")[0] === 2);

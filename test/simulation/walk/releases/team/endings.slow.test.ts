@@ -1,7 +1,7 @@
 /** How `deploy`, `rollback` and `install` end, and that their first step works. */
 
 import "./standIns";
-import type * as prompts from "../../../../../cli/common/confirm";
+import type * as prompts from "../../../../../cli/shared/terminal/confirm";
 import { withoutWaiting } from "../../../stack";
 import { simulateDate } from "../../search";
 import { Operator } from "./operator";
@@ -37,7 +37,7 @@ async function ship(): Promise<void> {
 }
 
 function answer(yes: boolean): jest.SpyInstance {
-  const module = jest.requireMock<typeof prompts>("../../../../../cli/common/confirm");
+  const module = jest.requireMock<typeof prompts>("../../../../../cli/shared/terminal/confirm");
   jest.spyOn(module, "canAsk").mockReturnValue(true);
   return jest.spyOn(module, "confirm").mockResolvedValue(yes);
 }

@@ -5,7 +5,7 @@
 
 import { type TimerOptions } from "node:timers";
 import type * as timers from "node:timers/promises";
-import { type launchProgram } from "../../../../../cli/engine/runProgram";
+import { type launchProgram } from "../../../../../cli/shared/pulumiRuns/runProgram";
 import { type Connector } from "../../../../../components/host/connector";
 import { type Commits } from "./commits";
 
@@ -31,17 +31,17 @@ jest.mock("../../../../../components/host/sshConnector", () => ({
   reportWaitsTo: () => undefined,
 }));
 
-jest.mock("../../../../../cli/engine/runProgram", () => ({
+jest.mock("../../../../../cli/shared/pulumiRuns/runProgram", () => ({
   launchProgram: (...given: Parameters<typeof launchProgram>) => outside.launchProgram(...given),
 }));
 
-jest.mock("../../../../../cli/stack/pulumi", () => ({
-  ...jest.requireActual<object>("../../../../../cli/stack/pulumi"),
+jest.mock("../../../../../cli/shared/stack/pulumi", () => ({
+  ...jest.requireActual<object>("../../../../../cli/shared/stack/pulumi"),
   runPulumi: (args: readonly string[]) => outside.runPulumi(args),
 }));
 
-jest.mock("../../../../../cli/common/confirm", () => ({
-  ...jest.requireActual<object>("../../../../../cli/common/confirm"),
+jest.mock("../../../../../cli/shared/terminal/confirm", () => ({
+  ...jest.requireActual<object>("../../../../../cli/shared/terminal/confirm"),
   askPassword: () => Promise.resolve(outside.password),
 }));
 

@@ -1,0 +1,291 @@
+/** Runs `fleet install`. */
+
+import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
+import { factsIn, factsOf } from "../../components/fleet/conditions/commandDecision";
+import { look, change, byHand } from "../../components/fleet/conditions/step";
+import { trialOn } from "../../components/fleet/deploys/trials";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { shortCommit } from "../../components/fleet/run/versions";
+import { readState } from "../../components/fleet/state/read";
+import { type Connector } from "../../components/host/connector";
+import { withSsh } from "../../components/host/sshConnector";
+import { lockedFacts } from "../../components/host/sudoPassword";
+import { wrap } from "../../components/shared/columns";
+import { hostList } from "../../components/shared/hostList";
+import { singleLine } from "../../components/shared/untrusted";
+import { wordedFor } from "../shared/health/alike";
+import { commitIn, hostsLeftBehind, lacksTrial, whyTakenBack } from "../shared/mac/code";
+import { disarmWorkers } from "../shared/mac/disarm";
+import { whyStillLeads } from "../shared/mac/holds";
+import {
+  afterMacRollback,
+  replaceFolder,
+  type Surroundings,
+  tryFirst,
+  updateOthers,
+} from "../shared/mac/installSteps";
+import { restartMac, rollBackMac } from "../shared/mac/rollback";
+import { type Login, NO_LOGIN, sendFolder } from "../shared/mac/sendFolder";
+import { releaseOn, surveyAll } from "../shared/mac/turn";
+import { NOT_UNLOCKED, unlock } from "../shared/mac/unlock";
+import { type ForOptions } from "../shared/options/forOption";
+import { findTarget, type InventoryOptions, type Target } from "../shared/remote/target";
+import { deploysIn, refuseIfOvertaken } from "../shared/restarts/fleetDeploys";
+import { HostSelection, partition, type Probes } from "../shared/restarts/hostSelection";
+import { hostSteps, operationOn } from "../shared/restarts/hostSteps";
+import { type HostResult, INTERRUPTED } from "../shared/restarts/results";
+import { describeMove, moveOf } from "../shared/restarts/rollbackPlan";
+import { stepByName } from "../shared/restarts/rollbackSteps";
+import { readFolder } from "../shared/stack/nodeFolder";
+import { readOutputs } from "../shared/stack/outputs";
+import { canAsk, confirm } from "../shared/terminal/confirm";
+import { printNext } from "../shared/terminal/printNext";
+import { tableWidth } from "../shared/terminal/terminal";
+import { UsageError } from "../shared/terminal/usageError";
+
+export interface InstallOptions extends InventoryOptions, ForOptions {
+  readonly check?: boolean;
+  readonly uninstall?: boolean;
+  readonly rollback?: boolean;
+  readonly restart?: boolean;
+  readonly folder?: string;
+  readonly force?: boolean;
+  readonly allowDowngrade?: boolean;
+  readonly claimHosts?: boolean;
+  readonly endJobs?: boolean;
+  readonly leaveData?: boolean;
+}
+
+interface Ending {
+  readonly code: number;
+  readonly verdict: string;
+  readonly note?: string;
+  readonly steps?: readonly NextStep[];
+}
+
+/** Returns the exit code. */
+export async function install(name: string, options: InstallOptions): Promise<number> {
+  const target = findTarget(name, options);
+  const ending =
+    target &&
+    (await (options.rollback || options.restart ? operate(name, options) : send(target, options)));
+  if (!ending) return 1;
+  const { code, verdict, note, steps = [] } = ending;
+  const stream = code === 0 ? process.stdout : process.stderr;
+  for (const text of [verdict, ...(note ? [`Note: ${note}`] : [])])
+    stream.write(`${wrap(singleLine(text), tableWidth(), "", "  ").join("\n")}\n`);
+  printNext(steps, stream);
+  return code;
+}
+
+const refused = (name: string, why: string, ...steps: NextStep[]): Ending => ({
+  code: 1,
+  verdict: `Nothing was changed on ${name}, because ${why}.`,
+  steps,
+});
+
+function surroundingsOf(
+  selection: HostSelection,
+  probes: Probes,
+  { stack, file }: InstallOptions,
+): Surroundings {
+  const { source, repair } = selection.settings;
+  const deploys = deploysIn(selection, probes);
+  return { scope: { stack, file }, deploys, pinned: source?.commit, hasRepair: repair !== null };
+}
+
+/** Runs the installer with the stack's folder, unless the fleet knows something against its code. */
+async function send(target: Target, options: InstallOptions): Promise<Ending> {
+  const [{ name }, { stack, file, check, uninstall, force }] = [target, options];
+  const outputs = readOutputs({ stack });
+  const folder = readFolder(name, { stack });
+  const isOverruled = force && options.folder === undefined;
+  const selection =
+    check || uninstall || isOverruled ? undefined : HostSelection.open([name], options);
+  const run = () => withRoot(target, (asRoot) => runWith(asRoot, target, folder, options));
+  const isOutdated = (options.folder ?? folder.digest) !== folder.digest;
+  const outdated = (step: NextStep) => refused(name, "the stack has another folder by now", step);
+  const again = commandLine({ stack, file }, "install", name, ...(check ? ["--check"] : []));
+  const withNewFolder = change("To use that folder", again, "code");
+  if (!selection) return isOutdated ? outdated(withNewFolder) : run();
+
+  const probes = await surveyAll(selection);
+  const around = surroundingsOf(selection, probes, options);
+  const evidence = { folder, outputs, plan: selection.plan, facts: factsIn(probes) };
+  const [commit, why] = [commitIn(folder), whyTakenBack(evidence)];
+  if (why !== undefined) {
+    const step = replaceFolder(name, commit, around);
+    return isOutdated ? outdated(step) : refused(name, why, step);
+  }
+  const isOfOthers = commit !== null && around.pinned !== undefined && commit !== around.pinned;
+  if (isOutdated && isOfOthers) {
+    const advice = `That folder has commit ${shortCommit(commit)}, which this checkout does not pin, and which may be a trial. Pull, and then see what ${name} needs`;
+    return outdated(look(advice, commandLine({ stack, file }, "why", name), "code"));
+  }
+  const probe = probes.get(name);
+  if (probe?.class === "unreachable" || probe?.class === "untrusted") {
+    const repeat = commandLine({ stack, file }, "install", name, "--folder", folder.digest);
+    const operation = {
+      ...operationOn(selection, probes, options),
+      verb: "install",
+      again: () => repeat,
+    };
+    const steps = hostSteps(partition(selection.chosen, probes).unusable, operation);
+    return { code: NO_LOGIN, verdict: `Nothing was changed on ${name}: ${probe.reason}`, steps };
+  }
+  const { recap } = readState(outputs, "recap");
+  const leading = recap && !options.leaveData ? whyStillLeads(name, recap) : undefined;
+  if (leading !== undefined) {
+    const command = commandLine({ stack }, "up");
+    const advice = "To finish the move of the leader first";
+    return refused(name, leading, { advice, command, effect: "changes", urgency: "leader" });
+  }
+  const trial = lacksTrial(evidence, name, around.deploys) ? tryFirst(commit, around) : undefined;
+  if (isOutdated) return outdated(trial ?? withNewFolder);
+  if (trial && !(await acceptsUntried(name, commit)))
+    return refused(name, "no canary has tried the code yet", trial);
+
+  const ending = await run();
+  if (ending.code === 0) {
+    const behind = hostsLeftBehind(evidence).filter(
+      (one) => one !== name && !trialOn(around.deploys, one, around.pinned),
+    );
+    if (behind.length === 0) return ending;
+    const note = `${hostList(behind, 6)}: ${wordedFor(behind, "runs other code")}, and will not switch by itself.`;
+    return { ...ending, note, steps: trial ? [trial] : updateOthers(behind, commit, around) };
+  }
+  const [mac] = selection.chosen;
+  const before = factsOf(probe) ?? lockedFacts(probe);
+  const mayHaveSwitched = ending.code === 1 && mac && before?.release.goodCommit !== commit;
+  if (!mayHaveSwitched || (await releaseOn(mac))?.goodCommit !== commit) return ending;
+  await disarmWorkers(selection, name, folder, outputs);
+  const scope = { stack, file, deployId: around.deploys.fleet.lastOfVoters?.id };
+  // Without a trial, only the Mac has the code, and the fleet's last deploy is not at fault.
+  const command = trial
+    ? commandLine({ stack, file }, "install", name, "--rollback")
+    : commandLine(scope, "rollback");
+  return {
+    code: ending.code,
+    verdict: `${name} runs the new code, but has failed the installer's check; see the error above.`,
+    steps: [change("To go back", command, "fleet")],
+  };
+}
+
+/** A script cannot answer, and has always been allowed to do this. */
+async function acceptsUntried(name: string, commit: string | null): Promise<boolean> {
+  const code = commit === null ? "the code" : `commit ${shortCommit(commit)}`;
+  const warning = `no canary has tried ${code} yet. If it is bad, ${name} is the first host to find out`;
+  process.stderr.write(`warning: ${warning}\n`);
+  return !canAsk() || confirm(`Install it on ${name} anyway?`);
+}
+
+async function runWith(
+  asRoot: Connector,
+  target: Target,
+  folder: NodeFolder,
+  options: InstallOptions,
+): Promise<Ending> {
+  const [{ name }, { stack, file, check, uninstall, force, endJobs, allowDowngrade }] = [
+    target,
+    options,
+  ];
+  const given = {
+    check,
+    uninstall,
+    force,
+    "end-jobs": endJobs,
+    "allow-downgrade": allowDowngrade,
+    "claim-hosts": options.claimHosts,
+    "leave-data": options.leaveData,
+  };
+  const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
+  const code = await sendFolder(asRoot, target, folder, flags);
+  const what = check ? "check" : uninstall ? "uninstall" : "installation";
+  const commit = check || uninstall ? null : commitIn(folder);
+  const done =
+    commit === null
+      ? `The ${what} of ${name} has succeeded.`
+      : `${name} runs commit ${shortCommit(commit)} now.`;
+  if (code === 0) return { code, verdict: done };
+  const verdict = `The ${what} of ${name} has not finished; see the error above.`;
+  if (code === NO_LOGIN) {
+    const command = commandLine({ stack, file }, "why", name);
+    const advice = `To see why ${name} does not answer`;
+    return { code, verdict, steps: [look(advice, command, "absent")] };
+  }
+  const digest = options.folder === undefined ? [] : ["--folder", options.folder];
+  const command = commandLine({ stack, file }, "install", name, ...digest, ...flags);
+  const advice = "Do what the installer's error says, and then try again";
+  return { code, verdict, steps: [byHand(advice, command)] };
+}
+
+/** Rolls the Mac back, or restarts it. Neither needs a folder, so both work without the stack's state. */
+async function operate(name: string, options: InstallOptions): Promise<Ending | undefined> {
+  const selection = HostSelection.open([name], options, ["healthSeconds"]);
+  const [host] = selection?.chosen ?? [];
+  if (!selection || !host) return undefined;
+  const { stack, file, restart } = options;
+  const [action, verb, done] = restart
+    ? (["restart", "restart", "restarted"] as const)
+    : (["rollback", "roll back", "rolled back"] as const);
+  if (!host.byInstaller)
+    throw new UsageError(
+      `${name} does not have p2p_managed: installer`,
+      commandLine({ stack, file }, action, name),
+    );
+  // The other hosts know of the deploys and rollbacks that the Mac has missed.
+  const probes = await surveyAll(selection);
+  // This command cannot wait for a job, so it is repeated afterwards.
+  const again = (_: readonly string[], ...flags: string[]): string =>
+    commandLine(
+      { stack, file, deployId: options.for },
+      "install",
+      name,
+      `--${action}`,
+      ...flags.filter((flag) => flag !== "--wait-for-jobs"),
+    );
+  const operation = { ...operationOn(selection, probes, options), verb, again };
+  const unfinished = (code: number, result: HostResult): Ending => ({
+    code,
+    verdict: `${name} was not ${done}: ${result.detail}`,
+    steps: hostSteps([result], operation),
+  });
+  const facts = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
+  if (!facts) {
+    const [result] = partition([host], probes).unusable;
+    return result && unfinished(NO_LOGIN, result);
+  }
+  if (restart)
+    return withRoot(host, async (asRoot) => {
+      const result = await restartMac(selection, { host, facts }, asRoot, options);
+      return result.outcome === "done"
+        ? { code: 0, verdict: `${name} was restarted.` }
+        : unfinished(1, result);
+    });
+  const around = surroundingsOf(selection, probes, options);
+  const { deploys } = around;
+  refuseIfOvertaken(deploys, options, true);
+  if (options.for !== undefined && deploys.keepsLaterDeploy(name, options.for))
+    return refused(name, "it has a later deploy");
+  const [move, step] = [moveOf(facts), stepByName(facts, deploys.on(name))];
+  if (move && step.kind === "refuse")
+    return unfinished(1, { host: name, outcome: "failed", detail: step.why, cause: "no-way-back" });
+  return withRoot(host, async (asRoot) => {
+    const result = await rollBackMac(selection, { host, facts }, asRoot, options);
+    if (result.outcome !== "done") return unfinished(1, result);
+    const verdict = `${name} was rolled back${move ? ` ${describeMove(move)}` : ""}.`;
+    return { code: 0, verdict, steps: afterMacRollback(name, move, around) };
+  });
+}
+
+function withRoot(host: Login, work: (asRoot: Connector) => Promise<Ending>): Promise<Ending> {
+  return withSsh(async (connector) => {
+    const asRoot = await unlock(connector, host);
+    if (typeof asRoot !== "string") return work(asRoot);
+    if (asRoot === "cancelled" && !process.stdin.isTTY)
+      throw new UsageError(`sudo on ${host.name} needs a password`, "run this on a terminal");
+    const code = asRoot === "cancelled" ? INTERRUPTED : 1;
+    return { code, verdict: `${host.name}: ${NOT_UNLOCKED[asRoot]}` };
+  });
+}

@@ -1,0 +1,178 @@
+/**
+ * Runs `fleet rollback`: it probes all hosts, chooses the deploy to take back, plans each host's step, asks, and acts.
+ * Example: after a deploy from A to B, all hosts return to A. `fleet rollback w1` returns only w1 to its previous
+ * release.
+ * Rules: components/fleet/deploys/README.md#two-deploys-are-taken-back
+ */
+
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
+import { type Deploys } from "../../components/fleet/deploys/deploys";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type Deploy } from "../../components/host/facts/deploys";
+import { trainingOf } from "../../components/host/facts/jobs";
+import { withSsh } from "../../components/host/sshConnector";
+import { lockedMacs, planForMac, withMacsRolledBack } from "../shared/mac/rollback";
+import { deploysIn, refuseIfOvertaken } from "../shared/restarts/fleetDeploys";
+import {
+  HostSelection,
+  partition,
+  type Probes,
+  type Reached,
+} from "../shared/restarts/hostSelection";
+import { type RollbackOptions } from "../shared/restarts/options";
+import {
+  applyChange,
+  type RestartPlan,
+  surveyWithVoters,
+  WAVE_SETTINGS,
+} from "../shared/restarts/restart";
+import { type HostResult } from "../shared/restarts/results";
+import { describeMove, moveOf } from "../shared/restarts/rollbackPlan";
+import {
+  describeRollback,
+  planRollback,
+  type RollbackStep,
+} from "../shared/restarts/rollbackSteps";
+import { afterSwitches, describeStop, stopRun, switchingHosts, WAY_BACK } from "./duringRun";
+import { endRollback, type RunDeploy } from "./ending";
+import { refuseIfUnclear, remarksOnRepeat } from "./refusals";
+import { RollbackSwitches, unseenSwitches } from "./switches";
+
+/** The heading has the time of the deploy, so another time in a command would look like a mistake. */
+const ABOUT_FOR =
+  "The time after --for is that of this rollback. It keeps a command from undoing a later deploy.";
+
+export async function rollback(
+  patterns: readonly string[],
+  options: RollbackOptions,
+  runDeploy: RunDeploy,
+): Promise<void> {
+  const asCommit = (word: string) =>
+    `to go back to a commit: ${commandLine({ stack: options.stack }, "deploy", word)}`;
+  const selection = HostSelection.open(patterns, options, WAVE_SETTINGS, { otherHint: asCommit });
+  if (!selection) return;
+  const isNamed = patterns.length > 0;
+  // The hosts that are not chosen may be the only ones that know of the last deploy.
+  const everyHost = [...selection.shardPlan.hosts.keys()];
+  const surveyed = await surveyWithVoters(selection, WAY_BACK, everyHost);
+  const probes = afterSwitches(surveyed);
+  const deploys = deploysIn(selection, probes);
+  refuseIfOvertaken(deploys, options, true);
+  if (!isNamed) refuseIfUnclear(selection, surveyed, options);
+
+  const shown = workOf({ selection, probes, deploys, isNamed }, options);
+  const { rollback } = shown.plan;
+  const switching = rollback ? switchingHosts(selection, surveyed) : [];
+  const aboutRun =
+    switching.length > 0 ? describeStop(switching) : remarksOnRepeat(selection, shown.plan);
+  const heading = [describeRollback(shown.plan, isNamed) ?? [], aboutRun].flat();
+  for (const line of heading) process[options.json ? "stderr" : "stdout"].write(`${line}\n`);
+
+  let work = shown;
+  const revise =
+    rollback && switching.length > 0
+      ? async (signal: AbortSignal) => (work = await afterRun(shown, rollback, options, signal))
+      : undefined;
+  const ofOthers = await applyChange(selection, probes, { ...shown.change, revise }, options);
+  const { plan, macs, hosts, unusable } = work;
+  const report = await withMacsRolledBack(selection, macs, ofOthers, plan, options);
+  const isUnfinished = report.hosts.some(
+    (one) => !["done", "unchanged"].includes(one.outcome) && !one.isArmed,
+  );
+  const explainsFor = plan.rollback && report.confirmed && isUnfinished && !options.json;
+  const notes = [...unseenSwitches(selection, plan, unusable), ...(explainsFor ? [ABOUT_FOR] : [])];
+  await endRollback(
+    { selection, probes: work.probes, plan, hosts, notes, runDeploy },
+    report,
+    options,
+  );
+}
+
+interface Found {
+  readonly selection: HostSelection;
+  readonly probes: Probes;
+  readonly deploys: Deploys;
+  readonly isNamed: boolean;
+  /** The rollback leaves these hosts alone, because their switches have not ended in time. */
+  readonly stillSwitching?: readonly string[];
+}
+
+type Work = ReturnType<typeof workOf>;
+
+/** Plans the rollback, and the change that carries it out. */
+function workOf(found: Found, options: RollbackOptions) {
+  const { selection, probes, deploys, isNamed } = found;
+  const { macs, reached, unusable } = sortHosts(found);
+  const hosts = [...reached, ...macs];
+  const pin = selection.settings.source?.commit;
+  const plan = planRollback(hosts, deploys, { isNamed, pin, deployId: options.for });
+  const switches = new RollbackSwitches(selection, plan, probes);
+  const stepOf = ({ host }: Reached): RollbackStep => plan.steps.get(host.name) as RollbackStep;
+  const rowOf = (one: Reached): HostResult[] => {
+    const step = stepOf(one);
+    if (macs.includes(one)) return [planForMac(one, step)];
+    return step.kind === "return" ? [] : [switches.rowOf(one, step)];
+  };
+  const change: RestartPlan = {
+    phase: "rollback",
+    hosts: reached.filter((one) => stepOf(one).kind === "return"),
+    others: [...hosts.flatMap(rowOf), ...unusable],
+    deploy: plan.rollback,
+    around: switches.around,
+    describe: (one) => describe(one, switches.isWorker(one) && !options.endJobs),
+  };
+  return { ...found, plan, macs, hosts, unusable, switches, change };
+}
+
+/** Stops the run that is under way, and plans the approved rollback again for what that run has left. */
+async function afterRun(
+  shown: Work,
+  rollback: Deploy,
+  options: RollbackOptions,
+  signal: AbortSignal,
+): Promise<Work> {
+  const { selection, switches, plan } = shown;
+  const switching = switchingHosts(selection, shown.probes);
+  const othersWait = [...plan.steps].some(
+    ([name, { kind }]) => ["return", "run"].includes(kind) && !switching.includes(name),
+  );
+  const record = () => withSsh((connector) => switches.record(connector));
+  const surveyed = await stopRun(selection, shown.probes, { record, othersWait, signal });
+  const probes = afterSwitches(surveyed);
+  // If the canary has failed meanwhile, its deploy has no record. Choosing anew would then take back the good deploy
+  // before it.
+  const deploys = deploysIn(selection, probes).after(rollback);
+  // A deploy without a record gets its ID only at the end of its switch, and so seems later than the rollback.
+  const isRecorded = switching.every(
+    (name) => factsOf(shown.probes.get(name))?.release.switching?.deploy,
+  );
+  const asked = { ...options, for: options.for ?? (isRecorded ? rollback.id : undefined) };
+  refuseIfOvertaken(deploys, asked, true);
+  const stillSwitching = switchingHosts(selection, surveyed);
+  return workOf({ selection, probes, deploys, isNamed: false, stillSwitching }, asked);
+}
+
+/** Sorts the chosen hosts into Macs that need a password, other hosts that answer, and the results of the rest. */
+function sortHosts({ selection, probes, isNamed, stillSwitching = [] }: Found) {
+  const macs = lockedMacs(selection, probes);
+  const open = selection.chosen.filter(
+    (host) => !macs.some((mac) => mac.host === host) && !stillSwitching.includes(host.name),
+  );
+  const { reached, unusable } = partition(open, probes);
+  // A host without any release has not got the bad one either.
+  const others = unusable.map((one): HostResult =>
+    !isNamed && one.cause === "not-installed" ? { ...one, outcome: "unchanged" } : one,
+  );
+  const detail = "it is still switching to the release of another run";
+  const held = stillSwitching.map((host): HostResult => ({ host, outcome: "held", detail }));
+  return { macs, reached, unusable: [...others, ...held] };
+}
+
+function describe({ facts }: Reached, canWait: boolean): string {
+  const move = moveOf(facts);
+  const obstacles = (facts.obstacles ?? []).map(
+    ({ text, isCertain }) => `${isCertain ? "will" : "may"} fail: ${text}`,
+  );
+  const later = canWait && trainingOf(facts).length > 0 ? ", by itself after its job" : "";
+  return move ? [describeMove(move) + later, ...obstacles].join("; ") : "";
+}

@@ -1,0 +1,115 @@
+/** Reads the inventory and the stack, and asks the hosts for everything that `fleet status` shows. */
+
+import { recordHostsOf, readRecords } from "../../../components/features/repair/records";
+import { findOpenNames } from "../../../components/features/tunnels/openNames";
+import { commandLine } from "../../../components/fleet/next/commandLine";
+import { type Connector } from "../../../components/host/connector";
+import { loadInventory } from "../../../hosts/inventory";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { judgeCode } from "../health/code";
+import { type FleetObservation } from "../health/explain";
+import { type FleetStatus } from "../health/fleetStatus";
+import { repairStatus, type RepairStatus } from "../health/lastPass";
+import { observeFleet } from "../health/probeFleet";
+import { rolloutOf } from "../health/rollout";
+import { recall, remember, stateFile, withSince } from "../health/since";
+import { printErrors, readInventory } from "../inventory/inventoryFile";
+import { positive } from "../options/positive";
+import { loadStackContext, type StackContext } from "../stack/settings";
+import { UsageError } from "../terminal/usageError";
+import { type Adviser, adviserFor } from "./adviser";
+import { invocationsIn } from "./invocations";
+
+/** Options of the probe, which `fleet leader` shares. */
+export interface LoadStatusOptions {
+  readonly controller?: string;
+  readonly stack?: string;
+  readonly parallel: string;
+  readonly seconds?: string;
+  /** Probes the hosts. @default SSH */
+  readonly connector?: Pick<Connector, "probe">;
+}
+
+interface LoadedStatus {
+  readonly status: FleetStatus;
+  readonly adviser: Adviser;
+  /** The number of deployed hosts, also of those that other stacks manage. */
+  readonly fleetSize: number;
+  /** Prints mistakes in the inventory or the stack's settings. */
+  readonly tellMistakes: () => void;
+}
+
+export async function loadStatus(
+  given: string | undefined,
+  options: LoadStatusOptions,
+): Promise<LoadedStatus> {
+  const subject = loadStackContext(given, options);
+  const { file, planOptions, probeSeconds, guardedNames, reportFaults, divide, settings } = subject;
+  const inventory = loadInventory(readInventory(file), file, planOptions);
+  const whole = inventory.plan;
+  if (!whole) throw new UsageError(`${file} cannot be used`, commandLine({}, "check", file));
+  const parallel = positive("--parallel", options.parallel);
+  const longest = positive("--seconds", options.seconds ?? String(probeSeconds)) * 1000;
+  const shardPlan = divide?.(whole).shardPlan;
+  const plan = shardPlan ? withVoters(shardPlan, whole) : whole;
+  const alerts = settings.monitoring?.alerts;
+  const names = guardedNames(plan);
+  const [observed, tunnels] = await Promise.all([
+    observeFleet(
+      { ...inventory, plan },
+      { parallel, longest, alerts, providerKeys: settings.selfProvisioning },
+      options.connector,
+    ),
+    names.length > 0 ? findOpenNames(names) : null,
+  ]);
+  const memory = stateFile(file);
+  const hosts = withSince(observed.status.hosts, recall(memory), new Date());
+  remember(memory, hosts);
+  const rollout = rolloutOf(hosts, settings.source?.commit ?? null);
+  const code = judgeCode(shardPlan ?? whole, observed.probes, settings.source?.commit);
+  const repair = await askOfRepair(subject, shardPlan ?? whole, observed);
+  const invocations = invocationsIn(subject, whole, { file: given, stack: options.stack });
+  return {
+    status: {
+      ...observed.status,
+      hosts,
+      ...(rollout && { rollout }),
+      ...(repair && { repair }),
+      tunnels,
+    },
+    adviser: adviserFor(whole.hosts, observed, invocations, code),
+    fleetSize: shardPlan
+      ? [...whole.hosts.values()].filter(({ action }) => action === "deploy").length
+      : hosts.length,
+    tellMistakes: () => {
+      printErrors(inventory.findings, file);
+      reportFaults(whole);
+    },
+  };
+}
+
+/**
+ * Reads the records of `fleet repair`, only from hosts that have just answered, so that nobody waits twice for a dead
+ * one.
+ */
+async function askOfRepair(
+  { settings: { repair, monitoring } }: StackContext,
+  shardPlan: FleetPlan,
+  { facts }: FleetObservation,
+): Promise<RepairStatus | undefined> {
+  if (!repair) return undefined;
+  const recordHosts = recordHostsOf(shardPlan, monitoring?.hosts).filter(({ name }) =>
+    facts.get(name),
+  );
+  const records = await readRecords(recordHosts);
+  return records && repairStatus(records, repair, new Date());
+}
+
+/**
+ * Adds the voters and the leader to a stack's hosts. Without them nobody knows whether there is a quorum, or who leads.
+ */
+function withVoters(shardPlan: FleetPlan, { hosts, voters, coordinator }: FleetPlan): FleetPlan {
+  const isSeen = (name: string) =>
+    shardPlan.hosts.has(name) || voters.declared.includes(name) || name === coordinator;
+  return { ...shardPlan, hosts: new Map([...hosts].filter(([name]) => isSeen(name))) };
+}

@@ -1,0 +1,62 @@
+/** Probes the hosts for `fleet status` and `fleet why`. */
+
+import { type ProviderKeys } from "../../../components/features/rentals/newEntry";
+import { unmanagedIn } from "../../../components/features/rentals/unmanaged";
+import { factsOf } from "../../../components/fleet/conditions/commandDecision";
+import { type Connector } from "../../../components/host/connector";
+import { type ProbeOptions } from "../../../components/host/probe/types";
+import { type Inventory } from "../../../hosts/inventory";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { probeProgress } from "../terminal/progress";
+import { type FleetObservation } from "./explain";
+import { judgeFleet, withCost, withIdleCoordinators } from "./fleetStatus";
+import { type JudgeOptions } from "./round";
+
+/** This many hosts read a self-managed leader's queue, in case one cannot. */
+const QUEUE_READERS = 3;
+
+/** Probes every deployed host, and keeps the answers beside the status. Progress goes to standard error. */
+export async function observeFleet(
+  { plan, fleet }: Inventory,
+  options: Pick<ProbeOptions, "parallel" | "longest"> &
+    JudgeOptions & { readonly providerKeys?: ProviderKeys },
+  connector?: Pick<Connector, "probe">,
+): Promise<FleetObservation> {
+  const deployed = [...(plan as FleetPlan).hosts.values()].filter(
+    (host): host is DeployHostPlan => host.action === "deploy",
+  );
+  // Imported late, so that `fleet check` starts faster without ssh2 and the host agent.
+  const { probeHosts } = await import("../remote/probeHosts");
+  const { requestOf } = await import("../remote/statusRequest");
+  const managed = deployed.filter(({ selfManaged }) => !selfManaged);
+  const progress = probeProgress(managed.length);
+  // Whether a Mac's sudo needs a password shows only in its probe, and then it cannot read its own queue.
+  const members = deployed.flatMap(({ name, selfManaged, byInstaller }) =>
+    selfManaged || byInstaller ? [name] : [],
+  );
+  const votersFirst = managed
+    .filter(({ byInstaller }) => !byInstaller)
+    .sort((a, b) => Number(b.voter) - Number(a.voter));
+  const readers = members.length === 0 ? [] : votersFirst.slice(0, QUEUE_READERS);
+  const withWork = (host: DeployHostPlan) => ({
+    ...requestOf(host),
+    gpus: host.gpus,
+    newErrors: true,
+    work: {
+      gpus: host.gpus,
+      switches: host.jobSwitches,
+      ...(readers.some(({ name }) => name === host.name) ? { queueOf: members } : {}),
+    },
+  });
+  const onResult = (): void => progress.one();
+  const { probes } = await probeHosts(managed, withWork, { ...options, onResult }, connector);
+  progress.end();
+  const { withProbedLockedMacs } = await import("../../../components/host/sudoPassword");
+  const found = withProbedLockedMacs(plan as FleetPlan, probes);
+  const judged = deployed.map(({ name }) => found.hosts.get(name) as DeployHostPlan);
+  const status = judgeFleet(judged, probes, found, options);
+  const whole = withIdleCoordinators(withCost(status, { plan, fleet }), { plan, fleet });
+  const unmanaged = unmanagedIn(probes, fleet, options.providerKeys);
+  const facts = new Map([...probes].map(([name, probe]) => [name, factsOf(probe)]));
+  return { status: { ...whole, ...unmanaged }, probes, facts };
+}

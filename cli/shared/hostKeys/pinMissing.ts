@@ -1,0 +1,48 @@
+/** Pins the keys of hosts that have just been switched on, and names the next command. */
+
+import { change } from "../../../components/fleet/conditions/step";
+import { commandLine } from "../../../components/fleet/next/commandLine";
+import { renderNext, asText } from "../../../components/fleet/next/render";
+import { type Inventory } from "../../../hosts/inventory";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { chooseHosts } from "../remote/choose";
+import { type InventoryOptions } from "../remote/target";
+import { type Pinned, type KeyPinOptions } from "./pinKeys";
+
+/** Returns the hosts, and their jump hosts, that a run logs in to and that have no pinned key. */
+export function withoutKey(names: readonly string[], plan: FleetPlan): string[] {
+  const found = names.flatMap((name) => {
+    const host = plan.hosts.get(name);
+    if (host?.action !== "deploy" || host.selfManaged) return [];
+    const { hostKey, jump } = host.connection;
+    return [
+      ...(hostKey === null ? [name] : []),
+      ...(jump?.name && jump.hostKey === null ? [jump.name] : []),
+    ];
+  });
+  return [...new Set(found)];
+}
+
+/** Pins the missing keys as `fleet trust` does. Returns undefined if there is nothing to pin. */
+export async function pinMissing(
+  missing: readonly string[],
+  { fleet, plan }: Inventory,
+  { file, text }: { readonly file: string; readonly text: string },
+  options: Omit<KeyPinOptions, "replace">,
+): Promise<Pinned | undefined> {
+  if (!fleet || !plan || missing.length === 0) return undefined;
+  const { pinKeys } = await import("./pinKeys");
+  return pinKeys(chooseHosts(missing, false, fleet, plan), file, text, { ...options, replace: [] });
+}
+
+/** Names the next command: `fleet trust` while hosts still lack a key, and otherwise `fleet up`. */
+export function nextCommand(
+  unpinned: readonly string[],
+  { file, stack }: InventoryOptions,
+): string {
+  const step =
+    unpinned.length > 0
+      ? change("To record the SSH keys", commandLine({ file, stack }, "trust", ...unpinned))
+      : change("To apply the edit", commandLine({ stack }, "up"));
+  return renderNext([step], asText(Infinity)).join("\n");
+}

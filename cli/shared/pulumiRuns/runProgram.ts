@@ -1,0 +1,136 @@
+/** Runs `pulumi up` or `pulumi preview` on the terminal, with the settings that a fleet needs, and prints the recap last. */
+
+import { readRefusal } from "../../../components/features/confirmation/shownInputs";
+import { readEngineCommand } from "../../../components/fleet/common/engineCommand";
+import {
+  hasSwitch,
+  parseArguments,
+  valuesOf,
+  wordsOf,
+} from "../../../components/fleet/common/pulumiArguments";
+import { commandLine } from "../../../components/fleet/next/commandLine";
+import { asText, renderNext } from "../../../components/fleet/next/render";
+import { type Interruption } from "../../../components/fleet/run/progress";
+import { interruptedPreviewText, interruptedText } from "../../../components/fleet/run/stepNotes";
+import { shellWord } from "../../../hosts/shellWord";
+import { stackForPulumi } from "../stack/choice";
+import { choosePulumi, runPulumi } from "../stack/pulumi";
+import { foreground } from "../terminal/foreground";
+import { tableWidth } from "../terminal/terminal";
+import { engineSettings } from "./engineSettings";
+import { withFleetTarget } from "./fleetTarget";
+import { clearPendingCreates } from "./pendingCreates";
+import { type ProgramRun, recapLast } from "./recapLast";
+import { upEnvironment } from "./upEnvironment";
+import { showsProgress, withProgress } from "./upProgress";
+
+export interface RunOptions {
+  /** False if the caller prints a recap of its own. @default true */
+  readonly showsRecap?: boolean;
+  /** Gets Pulumi's output, which is then not shown. */
+  readonly collect?: (text: Buffer, stream: "stdout" | "stderr") => void;
+}
+
+/** The stack and the folder of a run. */
+interface Place {
+  readonly stack: string | undefined;
+  readonly folder: string | undefined;
+  /** The words with which the user has named the stack. */
+  readonly given: readonly string[];
+  /** The words that name the stack if the user has not. */
+  readonly added: readonly string[];
+}
+
+/**
+ * Runs `pulumi up` or `pulumi preview`.
+ * @param args Pulumi's arguments, and `--details`
+ */
+export async function launchProgram(
+  verb: "up" | "preview",
+  args: readonly string[],
+  { showsRecap = true, collect }: RunOptions = {},
+): Promise<ProgramRun> {
+  const pulumi = choosePulumi();
+  const place = placeOf(args);
+  const stack = valuesOf(parseArguments(args), "stack").at(-1);
+  const up = commandLine({ stack }, "up");
+  const words = await withFleetTarget([...place.added, ...args], (...asked) =>
+    runPulumi(asked, undefined, "no state"),
+  );
+  const env = {
+    ...(place.folder === undefined && engineSettings(verb, place.stack)),
+    ...(verb === "up" && upEnvironment(place.stack, place.folder)),
+    ...pulumi.env,
+  };
+  const run = (ofProgress: Record<string, string>): Promise<ProgramRun> =>
+    recapLast([verb, ...words], { by: "fleet", stack }, (all, ofRecap) =>
+      foreground([pulumi.command, ...all], {
+        env: { ...env, ...ofRecap, ...ofProgress },
+        isPulumi: true,
+        print: collect && ((stream, text) => collect(text, stream)),
+      }),
+    );
+  let interruption: Interruption | undefined;
+  // On a terminal of its own, Pulumi shows that it works, and a line of ours could fall into its question.
+  const hasTerminal = !collect && process.stdin.isTTY && process.stdout.isTTY;
+  const hasRow = verb === "up" && showsProgress(args);
+  const result = await withProgress(
+    run,
+    hasRow ? process.stdout : hasTerminal ? null : "lines",
+    (reported) => (interruption = reported),
+    verb === "preview" ? "making the plan" : undefined,
+  );
+  // The program's error says what has changed, and the recap of the outdated preview would bury that.
+  if (readRefusal()) return { code: result.code || 1, recap: "" };
+  if (verb === "up" && result.recap !== "") await tidyState(place);
+  // With --json, standard output contains nothing else.
+  if (showsRecap)
+    process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
+  if ((showsRecap || verb === "preview") && interruption && result.code !== 0) {
+    const { selection } = readEngineCommand([verb, ...args], process.env);
+    const text =
+      verb === "preview" || interruption.isPreview
+        ? interruptedPreviewText(typedCommand())
+        : interruptedText(interruption.running, up, selection);
+    process.stderr.write(`${text}\n`);
+  }
+  // A refresh comes before the program, so its failure leaves no recap.
+  if (
+    result.code !== 0 &&
+    !interruption &&
+    result.recap === "" &&
+    readEngineCommand([verb, ...args], process.env).refreshes
+  )
+    process.stderr.write(afterFailedRefresh(up));
+  return { ...result, interrupted: interruption?.running };
+}
+
+function afterFailedRefresh(up: string): string {
+  const advice =
+    "A refresh uses the earlier credentials that the state has. If you have replaced Cloudflare's or Tailscale's, store the new ones first";
+  const step = {
+    advice,
+    command: `${up} --refresh=false`,
+    effect: "changes",
+    urgency: "host",
+  } as const;
+  return `${renderNext([step], asText(tableWidth())).join("\n")}\n`;
+}
+
+/** Returns this command as the user has typed it. */
+const typedCommand = (): string => ["npx fleet", ...process.argv.slice(2).map(shellWord)].join(" ");
+
+function placeOf(args: readonly string[]): Place {
+  const parsed = parseArguments(args);
+  const [named, folder] = [valuesOf(parsed, "stack").at(-1), valuesOf(parsed, "cwd").at(-1)];
+  const chosen = named === undefined ? stackForPulumi(folder) : undefined;
+  const added = chosen?.option === undefined ? [] : ["--stack", chosen.option];
+  return { stack: named ?? chosen?.name, folder, given: wordsOf(parsed, "stack"), added };
+}
+
+function tidyState({ given, added, folder }: Place): Promise<void> {
+  const place = [...given, ...added, ...(folder === undefined ? [] : ["--cwd", folder])];
+  return clearPendingCreates((...words) =>
+    runPulumi([...words, ...place], undefined, `pulumi ${words[0]}`),
+  );
+}
