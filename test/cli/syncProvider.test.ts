@@ -150,7 +150,7 @@ describe("fleet sync with a provider's list", () => {
     const server = { id: 42, name: "cpu-a", status: "running" };
     const moved = { ...server, public_net: { ipv4: { ip: "198.51.100.9" } } };
     const list = readInstances("hetzner", JSON.stringify([moved]), "list");
-    const decision = decideInstances("hetzner", inventory, list, OPTIONS);
+    const decision = decideInstances("hetzner", inventory, list, { ...OPTIONS, unlisted: "mark" });
     expect(decision.changes).toMatchObject([
       { host: "a", values: { ssh_host: "198.51.100.9" } },
       { host: "c", values: { status: "terminated" } },
