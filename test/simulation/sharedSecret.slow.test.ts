@@ -114,7 +114,13 @@ describe("without that setting", () => {
     const { recap, said } = await stack.up();
     expect(certified(stack)).toEqual(["h2", "h3", "h4"]);
     const codes = recap.conditions?.map(({ code }) => code).sort();
-    expect(codes).toEqual(["certificate-missing", "member-outdated", "unreachable"]);
+    // The others have no leader until the Mac is installed again.
+    expect(codes).toEqual([
+      "certificate-missing",
+      "member-outdated",
+      "no-single-leader",
+      "unreachable",
+    ]);
     expect(said).toContain("not known to have a certificate that works: h1, h5");
     expect(said).toContain("npx fleet install h1");
     stack.hosts.faults.clear();

@@ -126,7 +126,10 @@ describeUnless(Box.obstacle())("a new version of our own files", () => {
     keyName = "second";
     const { text } = await identityOf(keyName);
     expect(await up(MISTAKES.forwarder)).toContain("forwarder.py is back");
-    expect([startFiles(), host.sh("cat /etc/ringrift/node-identity.pem")]).toEqual([before, text]);
+    expect([startFiles(), host.sh("cat /etc/ringrift/node-identity.pem")]).toEqual([
+      before,
+      text.trim(),
+    ]);
     await restartContainer();
   });
 

@@ -208,7 +208,7 @@ inBox("a container", () => {
     expect(started()).toBe(before);
   });
 
-  it("is added to the inventory without a restart", async () => {
+  it("is added to the inventory without a restart of its daemon", async () => {
     const { fleet: known } = loadInventory(FLEET, "hosts.yaml");
     const machine = {
       id: "4711003",
@@ -232,7 +232,10 @@ inBox("a container", () => {
     const facts = look(wish);
     expect(compareActivate(wish.activate, facts)).toEqual([]);
     const drift = comparePrepare(wish.prepare, facts).map(({ what }) => what);
-    expect(drift.filter((what) => !/distributed_hosts|nodes\.json|^agent$/.test(what))).toEqual([]);
+    // The forwarder restarts with the certificate that replaces the guest's.
+    expect(drift.filter((what) => !/distributed_hosts|nodes\.json|^agent$/.test(what))).toEqual([
+      "service forwarder",
+    ]);
   });
 
   it("has no secret of the fleet, and keeps a token of its own if one is required", async () => {
