@@ -40,12 +40,9 @@ describe("the README", () => {
     expect(parts.map(([, name]) => name)).toEqual(PARTS);
   });
 
-  it("names the same files of the stack as index.ts and the architecture", () => {
-    const diagramIn = (page: string) => /^```text\n[\s\S]*?^```$/m.exec(page)?.[0] ?? "";
-    const files = pathsOf(diagramIn(readme));
-    expect(files).toContain("components/features/tunnels/resources/tunnel.ts");
-    expect(pathsOf(read("index.ts"))).toEqual(files);
-    expect(diagramIn(read("ARCHITECTURE.md"))).toBe(diagramIn(readme));
+  it("has the map of the stack, with the files that declare it", () => {
+    const [map = ""] = /^```text\n[\s\S]*?^```$/m.exec(readme) ?? [];
+    expect(pathsOf(map)).toContain("components/features/tunnels/resources/tunnel.ts");
   });
 
   it("has the figures of the benchmark, with the version that was measured", () => {

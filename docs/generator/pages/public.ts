@@ -9,10 +9,9 @@ export function publicPage(surface: PublicSurface = publicSurface()): string {
 
 # What is public
 
-From 0.4.0 on, versions are semantic; earlier releases all called themselves 0.1.0. What is on this page, the inventory's keys ([inventory](inventory.md)) and the JSON that commands
-print ([JSON](json.md)) keep working within a major version; everything else may change at any time.
-For every earlier release, the tests run today's code on a project, a stack and hosts as that release left them. The
-[changelog](../../CHANGELOG.md) lists the exceptions in 0.2.0 and 0.3.0 under "Breaking", with their remedies.
+What is on this page, the inventory's keys ([inventory](inventory.md)) and the JSON that commands
+print ([JSON](json.md)) keep working from one release to the next, unless the [changelog](../../CHANGELOG.md) gives a step for the change.
+Stacks and hosts of every release open. Everything else may change at any time.
 
 ## Commands
 

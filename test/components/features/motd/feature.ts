@@ -1,4 +1,4 @@
-/** A complete feature, as ARCHITECTURE.md describes it: a setting, a file on every host, and an output with its path. */
+/** A complete feature, as CONTRIBUTING.md describes it: a setting, a file on every host, and an output with its path. */
 
 import { type Feature } from "../../../../components/fleet/run/hooks";
 import { sha256 } from "../../../../components/host/digest";
