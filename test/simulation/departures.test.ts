@@ -84,7 +84,9 @@ it("names the edit for a host that was given back before its uninstall", async (
 it("names the command that fetches a retired host's games, as long as it can work", async () => {
   const { stack, up } = await retiring();
   const archive = /npx fleet ssh --stack \S+ c5 'tar -cC \/srv\/r\/ai-service .*' > c5\.tar/;
-  expect((await stack.preview()).said).toContain("Before up, run: npx fleet drain c5 --collect");
+  expect((await stack.preview()).said).toContain(
+    "Before up, run: npx fleet drain --stack test c5 --collect",
+  );
   stack.settings["transfers"] = "off";
   expect((await stack.preview()).said).toMatch(archive);
   delete stack.settings["transfers"];
