@@ -1,6 +1,7 @@
 /** Chooses the steps with which `fleet destroy` ends. Pure. */
 
 import { END_JOBS, flagOf, WAIT_FOR_JOBS } from "../../components/fleet/common/overrides";
+import { change, byHand } from "../../components/fleet/conditions/step";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Action, type NextStep } from "../../components/fleet/next/nextStep";
 import { hostList } from "../../components/shared/hostList";
@@ -28,10 +29,8 @@ function again({ stack, overrides }: DestroyCall, forJobs?: string): string {
 const restore = ({ stack, pulumiStack }: DestroyCall): string =>
   `pulumi config set p2p:state present --stack ${shellWord(pulumiStack)} && ${commandLine({ stack }, "up")}`;
 
-const endJobs = (invocation: DestroyCall): Action => ({
-  advice: "to end the jobs, which are then lost",
-  command: again(invocation, END_JOBS),
-});
+const endJobs = (invocation: DestroyCall): Action =>
+  change("to end the jobs, which are then lost", again(invocation, END_JOBS));
 
 /**
  * Returns the way to keep the fleet, if the command has begun to change it.
@@ -63,13 +62,7 @@ export function pastObstacles(
   const others = plan.obstacles.filter(({ kind }) => kind !== "deferred");
   if (hasJobs && others.length + plan.failures.length === 0) {
     const advice = "To let the jobs finish first, for up to a day";
-    return {
-      advice,
-      command,
-      effect: "changes",
-      urgency: "fleet",
-      or: [endJobs(invocation), ...keep],
-    };
+    return { ...change(advice, command, "fleet"), or: [endJobs(invocation), ...keep] };
   }
   const silent = others.flatMap(({ kind, hosts }) =>
     kind === "unreachable" || kind === "untrusted" ? hosts : [],
@@ -78,19 +71,13 @@ export function pastObstacles(
     silent.length > 0
       ? `Make ${hostList(silent, SHOWN_HOSTS)} reachable. If a machine is gone for good, write status: terminated in its entry instead. Then go on`
       : "Remove the cause that is named above, and then go on";
-  return { advice, command, effect: "manual", urgency: "fleet", or: keep };
+  return { ...byHand(advice, command, "fleet"), or: keep };
 }
 
 /** Returns the step after the wait for jobs was interrupted, or has reached its limit. */
 export function waitAgain(invocation: DestroyCall, keep: readonly Action[]): NextStep {
   const or = [endJobs(invocation), ...keep];
-  return {
-    advice: "To wait again",
-    command: again(invocation),
-    effect: "changes",
-    urgency: "fleet",
-    or,
-  };
+  return { ...change("To wait again", again(invocation), "fleet"), or };
 }
 
 /** Returns the steps for what stays. No later command reminds anybody of it, so they always show. */
@@ -98,32 +85,20 @@ export function forLeftovers(
   { untouched, stays }: DestroyPlan,
   invocation: DestroyCall,
 ): NextStep[] {
-  const step = { effect: "manual", urgency: "host", isAlwaysShown: true } as const;
   const hosts = hostList(
     untouched.flatMap((one) => one.hosts),
     SHOWN_HOSTS,
   );
   const uninstall = `Our software may be left on ${hosts}. To remove it from a host on which runs get root, start the machine, set status: retired, and run`;
+  const rest = 'Go through "This stays" above, and remove what you no longer need as its line says';
   return [
-    ...(untouched.length > 0 ? [{ advice: uninstall, command: again(invocation), ...step }] : []),
-    ...(stays.length > 0
-      ? [
-          {
-            advice:
-              'Go through "This stays" above, and remove what you no longer need as its line says',
-            ...step,
-          },
-        ]
-      : []),
-  ];
+    ...(untouched.length > 0 ? [byHand(uninstall, again(invocation))] : []),
+    ...(stays.length > 0 ? [byHand(rest)] : []),
+  ].map((step) => ({ ...step, isAlwaysShown: true }));
 }
 
 export function pushAbsent(file: string, invocation: DestroyCall): NextStep {
-  return {
-    advice: `Commit and push ${file}. Until then, an up from another checkout installs the fleet again`,
-    effect: "manual",
-    urgency: "code",
-    isAlwaysShown: true,
-    or: [{ advice: "to begin anew", command: restore(invocation) }],
-  };
+  const advice = `Commit and push ${file}. Until then, an up from another checkout installs the fleet again`;
+  const or = [change("to begin anew", restore(invocation))];
+  return { ...byHand(advice, undefined, "code"), isAlwaysShown: true, or };
 }

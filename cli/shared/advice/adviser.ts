@@ -2,7 +2,7 @@
 
 import { successorOf } from "../../../components/fleet/conditions/hostStep";
 import { look } from "../../../components/fleet/conditions/step";
-import { commandLine, type CommandName } from "../../../components/fleet/next/commandLine";
+import { type CommandName } from "../../../components/fleet/next/commandLine";
 import { type NextStep } from "../../../components/fleet/next/nextStep";
 import { limitFor } from "../../../components/fleet/report/retry";
 import { type HostPlan } from "../../../hosts/plan/types";
@@ -57,7 +57,7 @@ export function adviserFor(
   };
   return {
     context: ofFleet,
-    command: (name, ...words) => commandLine(invocationOf(), name, ...words),
+    command: (name, ...words) => onFleet(ofFleet, name, ...words),
     stepFor: (names, topic) => {
       const step = stepFor(names, topic);
       return step.isOptional ? undefined : step;

@@ -7,12 +7,17 @@ import { type NextStep } from "../../../components/fleet/next/nextStep";
 import { minute } from "../../../components/fleet/report/text";
 import { type Problem } from "../../../components/fleet/work/types";
 import { LOOP_NAME } from "../../../components/ringrift/loop";
-import { hostList } from "../../../components/shared/hostList";
 import { REMEDIES } from "../health/problems";
 import { withRun } from "./codeSteps";
-import { codeIn, inVotersStack, onFleet, scopeOfDeploy, type StepContext } from "./stepContext";
-
-const SHOWN_HOSTS = 3;
+import {
+  codeIn,
+  inVotersStack,
+  onFleet,
+  scopeOfDeploy,
+  type StepContext,
+  onHost,
+  namesIn,
+} from "./stepContext";
 
 /** Returns the step for a problem of the fleet, or of a node that is not in the inventory. */
 export function fleetStep(problem: Problem, context: StepContext): NextStep {
@@ -113,15 +118,11 @@ export function leaderLogStep(context: StepContext, question: string, service?: 
 
 /** Returns the step for a path, a relay, a monitor or a service that carries no requests. */
 export function checkStep(check: FailedCheck, given: StepContext): NextStep {
-  const { kind, direction, cause, hosts } = check;
+  const { kind, name, direction, cause, hosts } = check;
   const context = { ...given, hosts, limit: hosts.join() };
-  const names = hostList(hosts, SHOWN_HOSTS);
-  const step =
-    kind === "service"
-      ? withRun(context, change(`start the ${check.name} on ${names} again`))
-      : byHand(
-          `to mend the ${kind} ${check.name} ${direction} ${names}, ${REMEDY_BY_CAUSE[cause]}; then check again`,
-          onFleet(context, "why", ...hosts.slice(0, 1)),
-        );
-  return { ...step, urgency: "host" };
+  const names = namesIn(context);
+  if (kind === "service")
+    return withRun(context, change(`start the ${name} on ${names} again`, undefined, "host"));
+  const advice = `to mend the ${kind} ${name} ${direction} ${names}, ${REMEDY_BY_CAUSE[cause]}; then check again`;
+  return byHand(advice, onHost(context, "why"), "host");
 }

@@ -164,19 +164,13 @@ export function cutOffStep(context: StepContext): NextStep {
     return look(`read why the paths of ${host} fail`, onHost(context, "logs"));
   const ofCutOff = { ...context, hosts: cutOffHosts(lostContact) };
   const logs = onHost(context, "logs");
-  return lostContact.isLeaderCutOff
-    ? {
-        ...byHand(
-          `restore the network of the leader ${lostContact.leader}; the log of ${host} has the errors`,
-          logs,
-          "fleet",
-        ),
-        or: ifLeaderIsLost(context),
-      }
-    : byHand(
-        `restore a path from ${namesIn(ofCutOff)} to the leader; behind NAT, that takes the tailnet, a tunnel or an open relay. The log has the errors`,
-        logs,
-      );
+  if (!lostContact.isLeaderCutOff)
+    return byHand(
+      `restore a path from ${namesIn(ofCutOff)} to the leader; behind NAT, that takes the tailnet, a tunnel or an open relay. The log has the errors`,
+      logs,
+    );
+  const advice = `restore the network of the leader ${lostContact.leader}; the log of ${host} has the errors`;
+  return { ...byHand(advice, logs, "fleet"), or: ifLeaderIsLost(context) };
 }
 
 /** Returns the step for a fleet without a leader, or with several. */
@@ -215,13 +209,6 @@ export function problemStep(
       ? byHand(`${advice} on that machine; then check again`, onFleet(context, "status", "--full"))
       : look(advice, onHost(context, "logs"));
   switch (kind) {
-    case "data-lost":
-    case "claims-refused":
-    case "nothing-completes":
-    case "queue-unreadable":
-    case "training-files-stale":
-    case "promoted-models-stale":
-      return fleetStep(problem, context);
     case "withdrawn-code":
       return withdrawnStep(context, status?.selfManaged === true);
     case "storage-fails":
@@ -283,6 +270,8 @@ export function problemStep(
           : onHost(context, "logs"),
       );
     }
+    default:
+      return fleetStep(problem, context);
   }
 }
 

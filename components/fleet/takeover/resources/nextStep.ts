@@ -15,7 +15,7 @@ import {
 } from "../../common/overrides";
 import { PORT_TAKEN } from "../../conditions/hostHolds";
 import { type Notice, nextNotice } from "../../conditions/notice";
-import { change, TOPICS } from "../../conditions/step";
+import { byHand, change, TOPICS } from "../../conditions/step";
 import { awaitsTakeover } from "../../conditions/succession";
 import { outsideCallersWarning } from "../../network/outsideCallers";
 import { commandLine } from "../../next/commandLine";
@@ -145,28 +145,22 @@ function unprobedLeaderStep(
   stack: string,
   danger: string,
 ): Notice {
-  const [host, word] = [plan.hosts.get(name), shellWord(name)];
-  const up = commandLine({ stack, limit: [name] }, "up");
-  const first = (how: string, effect: NextStep["effect"], command: string): Notice => {
+  const [host, up] = [plan.hosts.get(name), commandLine({ stack, limit: [name] }, "up")];
+  const first = (effect: typeof change, how: string, command: string): Notice => {
     const advice = `take over the leader ${name}, whose old daemon ${danger}. ${how}`;
-    return takeoverStep({ advice, effect, command, urgency: "leader", covers: { hosts: [name] } });
+    return takeoverStep({ ...effect(advice, command, "leader"), covers: { hosts: [name] } });
   };
   if (host?.action !== "deploy" || !host.selfManaged)
-    return first("Make sure that you can log in to it, and run", "manual", up);
+    return first(byHand, "Make sure that you can log in to it, and run", up);
   // Only `up` makes the folder that is installed.
   const makeFolder = pulumi.runtime.isDryRun() ? `${up} && ` : "";
-  const confirm = `${INSTALLED_VARIABLE}=${word} ${up}`;
-  return host.byInstaller
-    ? first(
-        "Its installer asks for the password of sudo",
-        "changes",
-        `${makeFolder}${commandLine({ stack }, "install", name)} && ${confirm}`,
-      )
-    : first(
-        `Run install.sh from its folder there, and confirm that with \`${confirm}\`. To get the folder`,
-        "manual",
-        makeFolder + commandLine({ stack }, "outputs", "--host", name, "--format", "node"),
-      );
+  const confirm = `${INSTALLED_VARIABLE}=${shellWord(name)} ${up}`;
+  const install = `${makeFolder}${commandLine({ stack }, "install", name)} && ${confirm}`;
+  if (host.byInstaller)
+    return first(change, "Its installer asks for the password of sudo", install);
+  const folder = commandLine({ stack }, "outputs", "--host", name, "--format", "node");
+  const how = `Run install.sh from its folder there, and confirm that with \`${confirm}\`. To get the folder`;
+  return first(byHand, how, makeFolder + folder);
 }
 
 const isFirstStage = ({ takeover, inventoryCopy }: RunStart["config"]): boolean =>
