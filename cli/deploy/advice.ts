@@ -29,9 +29,12 @@ export function stepsAfter(
   if (ending.pin === "undecided") return [afterUnfinishedRun(deployment)];
   const recap = ending.result;
   const ofPin = ending.pin === "old" ? confirmOldPin(deployment, ending) : pushNewPin(deployment);
-  if (!recap) return [afterEarlyEnd(deployment)];
+  const afterError = "Remove the cause of the error above, and then deploy again";
+  if (!recap) return [byHand(afterError, deployAgain(deployment), "code")];
+  const command = commandLine({ stack: deployment.stack, deployId: recap.deployId }, "rollback");
+  const repeat = "To repeat the rollback on hosts that this run has changed since";
   if (recap.isRolledBack)
-    return [repeatRollback(deployment, recap), ...(ending.pin === "old" ? ofPin : [])];
+    return [change(repeat, command, "code"), ...(ending.pin === "old" ? ofPin : [])];
 
   const ofRun = stepsOfRun(deployment, recap, ending.pin === "new");
   if (ending.pin === "old")
@@ -39,7 +42,6 @@ export function stepsAfter(
   // Nobody should spread or push a commit that has failed after its canary.
   const wayBack = ofRun.find(({ topic }) => topic === TOPICS.wayBack);
   if (wayBack || recap.isRejected) return [wayBack ?? shipFix(deployment)];
-  const command = commandLine({ stack: deployment.stack, deployId: recap.deployId }, "rollback");
   const goBack = change("To go back", command, "code");
   if (macs.some(({ hasSwitched }) => hasSwitched)) return [goBack];
   // Every other step assumes the new pin.
@@ -101,16 +103,6 @@ function afterUnfinishedRun(deployment: Deployment): NextStep {
   const goBack = { advice: "to go back", command: commandLine({ stack }, "deploy", short(pinned)) };
   const goOn = change("To go on", commandLine(scopeOf(deployment), "up"), "code");
   return { ...goOn, or: hasNewCommit(deployment) ? [goBack] : [] };
-}
-
-function afterEarlyEnd(deployment: Deployment): NextStep {
-  const advice = "Remove the cause of the error above, and then deploy again";
-  return byHand(advice, deployAgain(deployment), "code");
-}
-
-function repeatRollback({ stack }: Deployment, { deployId }: RunRecap): NextStep {
-  const advice = "To repeat the rollback on hosts that this run has changed since";
-  return change(advice, commandLine({ stack, deployId }, "rollback"), "code");
 }
 
 function confirmOldPin(

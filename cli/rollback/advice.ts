@@ -74,19 +74,14 @@ export function adviceWithoutMove(hosts: readonly Reached[], after: Aftermath): 
   const offers = groupBy(
     possible,
     ({ way }) => way,
-    ([{ way }], alike) => ({
-      advice: `To go back ${way}`,
-      command: commandLine(scope, "rollback", ...alike.map(({ name }) => name)),
-    }),
+    ([{ way }], alike) =>
+      change(`To go back ${way}`, commandLine(scope, "rollback", ...alike.map(({ name }) => name))),
   );
-  const any = {
-    advice: "To ship any earlier commit",
-    command: commandLine({ stack: scope.stack }, "deploy", "COMMIT"),
-  };
+  const deploy = commandLine({ stack: scope.stack }, "deploy", "COMMIT");
+  const any = byHand("To ship any earlier commit", deploy);
   const [first = any, ...or] = [...offers, any];
-  const effect = first === any ? "manual" : "changes";
   return {
-    steps: [{ ...first, or, effect, urgency: after.plan.rollback ? "later" : "code" }],
+    steps: [{ ...first, or, urgency: after.plan.rollback ? "later" : "code" }],
     entries: [
       "Nothing was rolled back.",
       ...[first, ...or].map(({ advice, command }) => `${advice}: ${command}`),

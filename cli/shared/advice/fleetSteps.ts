@@ -49,14 +49,11 @@ function remedyFor({ kind, host }: Problem, context: StepContext): NextStep {
     };
   if (kind === "nothing-completes") {
     const { queue } = context.observation.status;
-    const step =
-      queue?.error === null && queue.lastError !== null
-        ? byHand(
-            "remove the cause of the jobs' last error; this shows the errors by type and by node",
-            full,
-          )
-        : leaderLogStep(context, "why no job completes");
-    return { ...step, urgency: "fleet" };
+    const advice =
+      "remove the cause of the jobs' last error; this shows the errors by type and by node";
+    return queue?.error === null && queue.lastError !== null
+      ? byHand(advice, full, "fleet")
+      : { ...leaderLogStep(context, "why no job completes"), urgency: "fleet" };
   }
   const inLog = IN_LEADERS_LOG[kind];
   return inLog

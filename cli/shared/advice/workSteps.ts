@@ -3,6 +3,7 @@
 import { copyFailures } from "../../../components/features/copies/lag";
 import { cutOffHosts, isAffected } from "../../../components/fleet/checks/leaderContact";
 import { look, change, byHand } from "../../../components/fleet/conditions/step";
+import { DISK_REPAIRS } from "../../../components/fleet/conditions/storage";
 import { type NextStep } from "../../../components/fleet/next/nextStep";
 import { isSinceStart } from "../../../components/fleet/work/activity";
 import {
@@ -13,7 +14,6 @@ import {
 import { OBSTACLES } from "../../../components/fleet/work/obstacles";
 import { type Problem } from "../../../components/fleet/work/types";
 import { GPU_REMEDY } from "../../../components/host/facts/gpu";
-import { type StorageProblem } from "../../../components/host/facts/storage";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../../components/ringrift/cleanUp";
 import { type Explanation, type WorkObstacle } from "../health/explain";
 import { lacksSpace } from "../health/hostNeeds";
@@ -33,15 +33,6 @@ import {
   ifLeaderIsLost,
 } from "./stepContext";
 
-const STORAGE_REMEDIES: Readonly<Record<StorageProblem["cause"], string>> = {
-  full: "free space on",
-  "over-quota": "free space on, or raise the quota of,",
-  "no-inodes": "delete small files on",
-  "read-only": "repair and remount",
-  hung: "reconnect or unmount",
-  unmounted: "mount",
-};
-
 /** Returns the step for a disk that takes no files, or is over the daemon's limit. */
 export function diskStep(
   { status }: Explanation,
@@ -53,7 +44,7 @@ export function diskStep(
   const df = onHost(context, "ssh", "df", fault?.cause === "no-inodes" ? "-i" : "-h");
   const how = "for example by deleting old games and checkpoints; this shows the disks";
   if (fault) {
-    const advice = `${STORAGE_REMEDIES[fault.cause]} the disk at ${fault.mount} of ${names}`;
+    const advice = `${DISK_REPAIRS[fault.cause]} the disk at ${fault.mount} of ${names}`;
     if (lacksSpace(fault)) return byHand(`${advice}, ${how}`, df);
     // `df` would hang on a hung mount.
     return byHand(

@@ -13,8 +13,7 @@ import { restartsDaemon } from "../../host/restart";
 import { type ActivateSpec } from "../../host/spec";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
-import { isFlagged } from "../state/leader";
-import { hasFlag } from "../state/leader";
+import { isFlagged, hasFlag } from "../state/leader";
 import { condition } from "./catalogue";
 import { type Notice, notice } from "./notice";
 import { fixThenUp } from "./step";
@@ -33,7 +32,7 @@ export const STORAGE_FAILS = condition({
 const SHOWN_HOSTS = 5;
 
 /** Each of these begins a sentence that goes on with the disk. */
-const REPAIRS: Readonly<Record<StorageProblem["cause"], string>> = {
+export const DISK_REPAIRS: Readonly<Record<StorageProblem["cause"], string>> = {
   "read-only": "Check and remount",
   full: "Free space on",
   "over-quota": "Free space on, or raise the quota of,",
@@ -66,7 +65,7 @@ export function storageNotices(tasks: Iterable<Host>): Notice[] {
       const hosts = members.map(({ name }) => name).sort();
       const names = hostList(hosts, SHOWN_HOSTS);
       const exemption = problem.mount === "/" ? [] : [{ advice: HOW_TO_EXEMPT }];
-      const remedy = `${REPAIRS[problem.cause]} the disk at ${problem.mount} on ${names}`;
+      const remedy = `${DISK_REPAIRS[problem.cause]} the disk at ${problem.mount} on ${names}`;
       return {
         ...notice(STORAGE_FAILS, `${names} ${fails}: ${explainStorage(problem)}`),
         short: `${names} ${fails}: ${describeStorage(problem)}`,

@@ -33,7 +33,7 @@ export interface StepSources {
 
 interface Found extends NextStep {
   readonly urgency: Urgency;
-  readonly code: string | undefined;
+  readonly code?: string | undefined;
   readonly hosts: readonly string[];
 }
 
@@ -49,12 +49,7 @@ const IN_TROUBLE: readonly OutcomeKind[] = [
 export function collectSteps(sources: StepSources): StoredStep[] {
   const ofFleet = [
     ...sources.notices.flatMap((notice) => stepsOfNotice(notice, sources)),
-    ...sources.others.map((step): Found => ({
-      urgency: "later",
-      hosts: [],
-      ...step,
-      code: undefined,
-    })),
+    ...sources.others.map((step): Found => ({ urgency: "later", hosts: [], ...step })),
   ];
   const coveredHosts = ofFleet.flatMap(({ covers }) => covers?.hosts ?? []);
   const all = [...stepsOfHosts(sources, coveredHosts), ...ofFleet];

@@ -44,7 +44,7 @@ describe("a full disk", () => {
       "    copy models from hetzner-1, for 15 min: no room",
     ]);
     expect(said).toMatch(/^1 problem needs attention/);
-    expect(page).toContain("5 of 5 nodes healthy, 1 problem</h1>");
+    expect(page).toMatch(/<h1[^>]*>1 problem needs attention\. 5 of 5 hosts are healthy/);
     expect(next).toMatch(/^1\. Free space on the disk at \/ of vast-1.* ssh vast-1 df -h$/);
     expect(status.problems).toHaveLength(3);
   });
