@@ -28,7 +28,7 @@ it("reads the providers whose machines may join, and their values", () => {
 });
 
 it("reports invalid and missing settings", () => {
-  expect(read({ vast: {} }).missing).toEqual([
+  expect(read({ vast: {} }, { paths: '{"enabled": false}' }).missing).toEqual([
     "p2p:selfProvisioning: needs p2p:paths; set p2p:paths.enabled to true",
   ]);
   expect(read({ vast: "yes", generation: 0, home: {} }, PATHS).mistakes).toEqual([
