@@ -101,7 +101,7 @@ class Alterations(unittest.TestCase):
         self.assertEqual(self.changed({"alterations": [], "stale": True})[1], "the daemon's unit, " + own["path"])
 
     def test_include_support_services(self):
-        unit, spec = self.write("x.service", "[Service]"), {"service": "[Service]"}
+        unit, spec = self.write("x.service", "[Service]"), {"service": "[Service]", "argv": ["x"]}
         managers = {"forwarder": Manager(unit), "tailscaled": Manager(unit, unknown=True), "exporter": Manager(unit, stale=True), "cloudflared": Manager(self.write("y.service", "edited"))}
         self.replace(alterations.support, "known", lambda: sorted([*managers, "lost"]))
         self.replace(alterations.support, "load", lambda name: dict(spec, name=name) if name in managers else None)
