@@ -26,7 +26,7 @@ describe("the agent's modules", () => {
     const leader = ["leader/__init__", "leader/leader_record", "leader/tenure"];
     // It also tells whether a leader has lost its data.
     const marks = ["transfers/__init__", "transfers/data_marks"];
-    const shared = ["__init__", "atomic", ...leader, ...marks];
+    const shared = ["__init__", "atomic", "known_secrets", ...leader, ...marks];
     expect(packed).toEqual([...all, ...shared.map((name) => `forwarder/${name}.py`), IMPORT_HOOK]);
   });
 

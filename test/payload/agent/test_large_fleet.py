@@ -131,8 +131,8 @@ class ListsOfNodes(unittest.TestCase):
 
     def test_have_every_node_that_is_not_scraped_whatever_the_reasons(self):
         targets = [
-            {"labels": {"job": "node", "node": name}, "health": "down", "lastError": name}
-            for name in NAMES
+            {"labels": {"job": "node", "node": name}, "health": "down", "lastError": f"no {at}"}
+            for at, name in enumerate(NAMES)
         ]
         problems = checks.scrapes(NAMES, targets)["problems"]
         self.assertEqual([name for one in problems for name in one["peers"]], NAMES)
