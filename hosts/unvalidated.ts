@@ -190,7 +190,7 @@ function readHost(
 /** Returns false if the default would admit a revoked key, or install a host that a misspelt `false` is to spare. */
 function mayIgnore(key: string, value: unknown, hasIdentities: boolean): boolean {
   if (key === "p2p_key_generation") return !hasIdentities;
-  return key !== "p2p_managed" || !/^f[alse]{3,5}$/i.test(String(value));
+  return key !== "p2p_managed" || typeof value !== "string" || !/^f[alse]{3,5}$/i.test(value);
 }
 
 function ignored(report: Report): Report {

@@ -43,13 +43,15 @@ describe("a key of the team's own", () => {
     }
   });
 
-  it.each(["managed", "Managed", "p2p_manage"])(
-    "is kept and not used if it is called %s",
-    (key) => {
-      const { host, codes } = load(`${key}: false`);
-      expect([host, codes]).toEqual([load("").host, ["misspelt-key"]]);
-    },
-  );
+  it.each(["managed", "Managed"])("is kept and not used if it is called %s", (key) => {
+    const { host, codes } = load(`${key}: false`);
+    expect([host, codes]).toEqual([load("").host, ["misspelt-key"]]);
+  });
+
+  it("may look like p2p_managed, unless its value says that the host is not to be installed", () => {
+    expect(load("p2p_manage: ansible").codes).toEqual(["misspelt-key"]);
+    expect(load("p2p_manage: false").codes).toEqual(["misspelt-action-key"]);
+  });
 
   it("changes nothing if its value does not fit", () => {
     for (const key of ["p2p_managed", "p2p_env", "p2p_proxy", "p2p_key_generation"]) {

@@ -92,8 +92,9 @@ function heardBy(
 /** Holds the restart of a running daemon while a voter is missing, because the daemon would come back without that peer. */
 export function holdForVanished(task: Task, { vanished = [], plan }: RunStart): Task {
   const voter = vanished.find((name) => plan.voters.declared.includes(name));
+  if (voter === undefined) return task;
   const isRunning = task.activate.spec.state === "present" && isAlive(task.name, task.facts);
-  return voter !== undefined && isRunning && restarts(task)
+  return isRunning && restarts(task)
     ? holdTask(task, hold(HOSTS_VANISHED, `the voter ${voter} has no entry`))
     : task;
 }

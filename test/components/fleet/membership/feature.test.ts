@@ -3,6 +3,7 @@ import { isChangeHeld, membershipFeature } from "../../../../components/fleet/me
 import { type RunEnd, type RunStart } from "../../../../components/fleet/run/hooks";
 import { PartialRun } from "../../../../components/fleet/run/leftOut";
 import { planOutputs } from "../../../../components/fleet/run/outputs";
+import { previousRun } from "../../../../components/fleet/run/previousRun";
 import { type Task } from "../../../../components/fleet/run/task";
 import { whyNotStep } from "../../../../components/fleet/voters/voterStep";
 import { type Facts } from "../../../../components/host/facts";
@@ -113,6 +114,8 @@ it("names the keys that an edit of ssh_host has left behind", async () => {
 });
 
 describe("hosts that are dropped from the file", () => {
+  const machine = { init: "systemd", tun: true };
+
   it("are named, and up to a third of them leave the light green", async () => {
     const { yellow, notes } = await preview({ dropped: ["h5", "h6"] });
     expect([yellow, notes]).toEqual([[], [expect.stringContaining("not stopped: h5, h6;")]]);
@@ -128,14 +131,15 @@ describe("hosts that are dropped from the file", () => {
   });
 
   it.each([
-    [{ state: "absent", machine: {} }, false],
-    [{ state: "skipped", detail: "status: terminated", machine: {} }, false],
-    [{ state: "skipped", detail: "status: maintenance", machine: {} }, true],
+    [{ state: "absent", machine }, false],
+    [{ state: "skipped", detail: "status: terminated", machine }, false],
+    [{ state: "skipped", detail: "status: maintenance", machine }, true],
     [{ state: "unreachable", machine: null }, false],
-    [{ state: "unreachable", machine: {} }, true],
-    [{ state: "limited", machine: {}, deployed: false }, false],
+    [{ state: "unreachable", machine }, true],
+    [{ state: "limited", machine, deployed: false }, false],
   ])("are named only if they may run: %j", async (h6, isNamed) => {
-    const { notes } = await preview({ dropped: ["h6"], previous: { hosts: { ...HEALTHY, h6 } } });
+    const { hosts } = previousRun({ hosts: { ...HEALTHY, h6 } });
+    const { notes } = await preview({ dropped: ["h6"], previous: { hosts } });
     expect(notes).toHaveLength(isNamed ? 1 : 0);
   });
 
