@@ -40,7 +40,7 @@ it("plans the removal of a retired host that trains", async () => {
 it("plans the removal of a service from a host that trains", async () => {
   stack.hosts.faults.set("w1", "training");
   Object.assign(stack.settings, { services: {}, env: { A: "1" } });
-  expect(await planned()).toContain("p2p:services.loop: removed, if its training ends in time");
+  expect(await planned()).toContain("p2p:services.loop: removed, once its job has ended");
 });
 
 it("calls a changed secret no loss", async () => {
