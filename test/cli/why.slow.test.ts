@@ -268,7 +268,7 @@ describe("a host without a login", () => {
     const { code, stdout } = await fleet("why", "w1");
     expect(code).toBe(1);
     expect(flat(stdout)).toMatch(
-      /^w1: UNREACHABLE .* still in the mesh: heard by v1, v2, v3 .*check the SSH address/,
+      /^w1: UNREACHABLE .* still in the mesh: heard by v1, v2, v3 .*the network and sshd/,
     );
     forget(NAMES);
     expect(await why("w1")).toMatchObject({ mesh: { state: "down" }, service: null });

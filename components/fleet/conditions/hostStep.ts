@@ -41,9 +41,7 @@ export function hostStep(fault: HostFault, subject: HostSubject): NextStep {
       const stopped = `whether ${names} ${hosts.length === 1 ? "has" : "have"} stopped`;
       const step = findProvider(provider)?.api
         ? look(`ask the provider ${stopped} or moved`, command(`sync ${provider}`))
-        : thenLogIn(
-            `check ${stopped}, gone to sleep or lost the network, and otherwise check the SSH address, sshd and the firewall`,
-          );
+        : thenLogIn(`check ${stopped}, and if not, the network and sshd`);
       const ifGone = {
         advice: "if a machine is gone for good, delete its entry from the inventory",
       };
