@@ -66,7 +66,8 @@ it("finds advice that is useless or does harm", async () => {
     await deployedToAll(world);
     await typeAll(world, "rollback", "install h1 --rollback");
     world.rest("w3");
-    expect(await findingsOf("Go on", "deploy main")).toContain("w3 gets withdrawn code");
+    const again = `deploy ${world.fleet.commits.head}`;
+    expect(await findingsOf("Go on", again)).toContain("w3 gets withdrawn code");
   } finally {
     world.project.remove();
   }
