@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
 
 /** Older code has this many. Lower the number when you replace some; never raise it. */
-const KNOWN = 398;
+const KNOWN = 391;
 
 it("new Python describes its data with a TypedDict or a NamedTuple, not with dict[str, Any]", () => {
   const sources = ["payload", "lab"].flatMap((name) => {

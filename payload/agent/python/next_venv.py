@@ -24,7 +24,7 @@ from agent.system import as_user, files, logins
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    pass
 
 NEXT_PYTHON = NEXT_VENV + "/bin/python"
 # pip must finish before the agent's own time limit of 900 s.
@@ -87,7 +87,7 @@ def install_requirements(
 def install_changed(
     wanted: runtime.Wanted,
     asked: requirements.Requirements,
-    live: dict[str, Any],
+    live: runtime.VenvRecord,
     mirror: str | None,
 ) -> bool:
     """

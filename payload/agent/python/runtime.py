@@ -18,7 +18,22 @@ from agent.system import contents, files, inspection
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from collections.abc import Mapping
+    from typing import Any, TypedDict
+
+    class VenvRecord(TypedDict, total=False):
+        """Says what a venv was built from. Earlier versions wrote fewer keys."""
+
+        base: dict[str, str]
+        interpreter: str | None
+        environment: dict[str, str]
+        searchPath: list[str]
+        digest: str | None
+        lines: list[str]
+        versions: dict[str, str]
+        sources: str
+        objects: dict[str, str]
+
 
 OLDEST_PYTHON = (3, 10)
 # components/host/notes/jobs.ts has the same text.
@@ -100,35 +115,33 @@ def choose_python(paths: list[str], user: str, trains: bool) -> str | None:
     return next((one for one in paths if one != recorded and all(fitness(one, user))), recorded)
 
 
-def load(folder: str) -> dict[str, Any]:
+def load(folder: str) -> VenvRecord:
     """Returns a venv's record. For the active venv, two fields come from the agent's state."""
-    record: dict[str, Any] = {"environment": {}, "digest": None, "lines": [], "versions": {}}
+    record: VenvRecord = {"environment": {}, "digest": None, "lines": [], "versions": {}}
     try:
         record.update(json.loads(files.text_of(folder + VENV_RECORD)))
     except (TypeError, ValueError):
         record["interpreter"] = None
     if folder == VENV:
         saved = state.load()
-        record.update(base=saved.get("venv", {}), searchPath=saved["searchPath"])
+        record.update({"base": saved.get("venv", {}), "searchPath": saved["searchPath"]})
     return record
 
 
-def save(folder: str, record: dict[str, Any]) -> None:
+def save(folder: str, record: Mapping[str, Any]) -> None:
     files.write(folder + VENV_RECORD, json.dumps(record, sort_keys=True).encode())
     if folder == VENV:
         state.update(venv=record["base"], searchPath=record["searchPath"])
 
 
-def has_other_sources(
-    wanted: Wanted, asked: requirements.Requirements, record: dict[str, Any]
-) -> bool:
+def has_other_sources(wanted: Wanted, asked: requirements.Requirements, record: VenvRecord) -> bool:
     """Tells whether the package sources have changed. Returns False if none were recorded."""
     lines = requirements.with_former_wheels(asked.lines, record.get("lines", []))
     return record.get("sources") not in (None, wanted.sources(lines))
 
 
 def changed_packages(
-    wanted: Wanted, asked: requirements.Requirements, record: dict[str, Any]
+    wanted: Wanted, asked: requirements.Requirements, record: VenvRecord
 ) -> list[local_packages.Package]:
     """Returns the packages of the checkout that differ from those that a venv was built with."""
     local = wanted.local(asked)
@@ -151,7 +164,7 @@ def drift(what: str, want: str, found: str, **more: str) -> dict[str, str]:
     return {"what": what, "want": want, "is": found, **more}
 
 
-def interpreter_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, str]]:
+def interpreter_changes(wanted: Wanted, record: VenvRecord) -> list[dict[str, str]]:
     base = record["base"]
     if not base:
         return [drift("python", wanted.interpreter, "unknown")]
@@ -181,7 +194,7 @@ def recorded_variables(wanted: Wanted, recorded: dict[str, str]) -> dict[str, st
     return image.without_libraries(recorded, image.removed_libraries(image.container_processes()))
 
 
-def variable_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, str]]:
+def variable_changes(wanted: Wanted, record: VenvRecord) -> list[dict[str, str]]:
     found, recorded = wanted.environment, recorded_variables(wanted, record["environment"])
     names = sorted(name for name in {*found, *recorded} if found.get(name) != recorded.get(name))
     # Skip values that the daemon has already, as after a container restart with different GPUs.
@@ -203,7 +216,7 @@ def outdated(spec: dict[str, Any], versions: dict[str, str | None]) -> dict[str,
     return result
 
 
-def package_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, str]]:
+def package_changes(wanted: Wanted, record: VenvRecord) -> list[dict[str, str]]:
     spec = wanted.spec
     folders = record["searchPath"] or venv.check(PYTHON, [], spec["user"], "find")[1]
     versions = distributions.versions(folders)

@@ -274,7 +274,7 @@ def mark_ready(record: dict[str, Any], user: str) -> None:
     os.rename(HELD_RECORD, NEXT_VENV + VENV_RECORD)
 
 
-def has_same_sources(wanted: runtime.Wanted, live: dict[str, Any]) -> bool:
+def has_same_sources(wanted: runtime.Wanted, live: runtime.VenvRecord) -> bool:
     """Tells whether the package sources are unchanged. If not, equal versions may still differ."""
     asked = wanted.requirements()
     lines = requirements.with_former_wheels(asked.shown(), live["lines"])
@@ -283,7 +283,7 @@ def has_same_sources(wanted: runtime.Wanted, live: dict[str, Any]) -> bool:
     return not (live["lines"] and runtime.has_other_sources(wanted, asked, live))
 
 
-def is_equivalent(wanted: runtime.Wanted, record: dict[str, Any], live: dict[str, Any]) -> bool:
+def is_equivalent(wanted: runtime.Wanted, record: dict[str, Any], live: runtime.VenvRecord) -> bool:
     """Tells whether the new venv equals the active one, so that no restart is needed."""
     if record["base"]["path"] != live["base"].get("path") or runtime.variable_changes(wanted, live):
         return False
@@ -310,7 +310,9 @@ def requirement_fields(wanted: runtime.Wanted, asked: requirements.Requirements)
     }
 
 
-def populate(wanted: runtime.Wanted, live: dict[str, Any], mirror: str | None) -> dict[str, Any]:
+def populate(
+    wanted: runtime.Wanted, live: runtime.VenvRecord, mirror: str | None
+) -> dict[str, Any]:
     """Builds the next venv, and returns its record."""
     about, asked = inspect_python(wanted), wanted.requirements()
     names = requirements.names(asked.shown())

@@ -19,6 +19,7 @@ from agent.system import files, machine, shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Mapping
     from typing import Any
 
 RECORD = STATE + "/torch.json"
@@ -75,7 +76,7 @@ DRIVERS = ((580, 13), (525, 12), (450, 11))
 class Torch:
     """Tests a venv's torch in the jobs' environment. `record` comes from `runtime.load`."""
 
-    def __init__(self, folder: str, record: dict[str, Any], user: str) -> None:
+    def __init__(self, folder: str, record: Mapping[str, Any], user: str) -> None:
         self.python, self.user, self.record = folder + "/bin/python", user, record
         self.links = cuda_links.usable(folder)
         self.folders = [place.replace(VENV, folder, 1) for place in record["searchPath"]]
