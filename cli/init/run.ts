@@ -118,7 +118,8 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const setsPreset = completesFile && ringrift ? added.includes("ringrift") : hasNewStack;
   const settings = options.takeover ? writeTakeoverSettings(stackPath) : [];
   if (options.takeover && !hasNewStack) written.push(stackFile);
-  const takeover = options.takeover ? "begun" : mayBeRunning && hasNewStack ? "offered" : undefined;
+  const offersTakeover = mayBeRunning && (hasNewStack || completesFile);
+  const takeover = options.takeover ? "begun" : offersTakeover ? "offered" : undefined;
   const { programs } = network;
   const isPinned = programs.length === 0 || (await pinPrograms(programs, folder, stack));
   const result: InitResult = {

@@ -83,6 +83,10 @@ it.each([
   expect(workflow).toContain("--policy-pack policy");
 });
 
+it("offers the takeover although it has no setting to add", async () => {
+  expect((await run("init")).stdout).toContain("npx fleet init --takeover");
+});
+
 it("keeps the user's settings and comments, and takes no option twice", async () => {
   write(`${SHIPPED}  # We restart them ourselves.\n  p2p:busyWorkers: defer\n`);
   expect((await run("init", ...SOURCE)).code).toBe(0);
@@ -115,7 +119,7 @@ it("writes nothing if the backend cannot be asked, or the file cannot be edited"
   const lost = await fleet(["init"], "", clone, { ...env, FLEET_PULUMI: join(folder, "none") });
   expect([lost.code, read()]).toEqual([2, SHIPPED]);
   write("config: { p2p:inventory: distributed_hosts.yaml }\n");
-  expect((await run("init")).stderr).toContain("cannot be edited safely");
+  expect((await run("init", "--no-takeover")).stderr).toContain("cannot be edited safely");
   expect(readdirSync(clone)).toEqual(files);
 });
 
