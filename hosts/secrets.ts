@@ -88,9 +88,14 @@ const PUBLIC_KEY = /\b(ssh-(ed25519|rsa)|ecdsa-sha2-\w+) AAAA[\w+/=]+/g;
 export function shownLine(line: string): string {
   const [, variable] = VARIABLES.exec(line) ?? [];
   if (variable !== undefined) return `${variable}=${HIDDEN}`;
-  const secret = [...line.matchAll(ASSIGNMENT)].find(([name, , value = ""]) =>
+  const secrets = [...line.matchAll(ASSIGNMENT)].filter(([name, , value = ""]) =>
     isSecret(name, value),
   );
+  // A value runs on over later assignments, so the first that is secret by its name or its first word is preferred.
+  const own = secrets.find(
+    ([name, , value = ""]) => isSecret(name, "text") || isSecret(name, value.split(" ")[0] ?? ""),
+  );
+  const secret = own ?? secrets[0];
   const shown = secret ? `${line.slice(0, secret.index)}${secret[0]}=${HIDDEN}` : line;
   const isUnsafe = isSecretText(shown) || RANDOM.test(shown.replace(PUBLIC_KEY, ""));
   return isUnsafe ? `${line.slice(0, 1)}${HIDDEN}` : shown;

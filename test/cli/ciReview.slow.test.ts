@@ -55,7 +55,7 @@ it.each([
 
 it("notices another edit of the inventory, and a removal", async () => {
   const comment = commentOf(await preview({}, () => stack.edit("w1", { selfplay_enabled: false })));
-  const other = await preview({}, () => stack.edit("w1", { training_enabled: false }));
+  const other = await preview({}, () => stack.edit("w1", { gauntlet_enabled: false }));
   expect(sinceReview(comment, other)).toEqual([expect.stringMatching(/^the inventory: changed/)]);
   const dropped = await preview({}, () => delete stack.entries["w2"]);
   expect(sinceReview(comment, dropped)?.[0]).toMatch(/^not reviewed: w2: leaves the fleet/);
@@ -96,7 +96,8 @@ it("publishes no secret and no fast digest, also not in the hidden line or the o
   const old = digestsOnHost();
   await stack.up();
   const digests = [...old, ...digestsOnHost(), ...Object.values(recap.plan?.unshown ?? {})];
-  expect(new Set(digests).size).toBe(5);
+  // These are of both tokens, the variables, the node's key, the inventory and the settings.
+  expect(new Set(digests).size).toBe(6);
   for (const word of ["planted", ...digests]) expect(text).not.toContain(word.slice(0, 8));
 });
 

@@ -47,6 +47,10 @@ it("judges a host's values by their keys, and not by its name", () => {
   expect(secretsIn(root)).toEqual([{ path: ["hosts", "secret-1", "tokens", 0], secret: "abc" }]);
 });
 
+it("hides a line from its first secret on", () => {
+  expect(shownLine("run=a proxy=me:abc@h TOKEN=planted")).toBe("run=a proxy=(hidden)");
+});
+
 it("shows a line with a public key", () => {
   expect(shownLine(`+  ssh_host_key: ${PUBLIC_KEY}`)).toContain(PUBLIC_KEY);
 });
