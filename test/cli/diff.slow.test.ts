@@ -168,6 +168,8 @@ it("only names secrets, also those that are not encrypted", () => {
     "p2p:secretEnv": { "vast-1": { API_KEY: { secure: "v1:planted" } } },
     "p2p:mirror": { secure: "v1:planted-mirror" },
     "p2p:clusterToken": "planted-in-clear",
+    // Otherwise the token would restart every daemon.
+    "p2p:requireAuth": false,
     "p2p:packageIndex": "https://user:planted@index.example.com/simple",
     "tailscale:apiKey": "planted-key",
   });

@@ -53,9 +53,9 @@ describe("p2p_managed: false", () => {
     expect(load({ p2p_managed: false, ssh_host: "localhost" }).plan.coordinator).toBe("studio");
   });
 
-  it("is suggested for a similar key, which may be the team's own", () => {
+  it("is suggested for a similar key, and such a host is not installed", () => {
     const { host, codes } = load({ ...LOGIN, p2p_manged: false });
-    expect([host?.action, codes]).toEqual(["deploy", ["misspelt-key"]]);
+    expect([host?.action, codes]).toEqual(["refused", ["misspelt-action-key"]]);
   });
 
   it("is no jump host without an address", () => {
