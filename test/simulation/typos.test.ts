@@ -30,6 +30,14 @@ it.each([
   expect([(await stack.up()).recap.light, stack.hosts.started]).toEqual(["green", ["w1"]]);
 });
 
+it("names a run on all hosts if a change of the whole fleet waits for the held one", async () => {
+  stack.edit("w1", { p2p_env: { A: "1" } });
+  await stack.up();
+  stack.edit("w1", { p2p_env: "A=1" });
+  stack.settings["identitySecret"] = "b".repeat(64);
+  expect((await stack.up()).said).toMatch(/Next:.*Fix w1.*all hosts\. To make them: pulumi up/);
+});
+
 it("only warns of keys that have replaced nothing", async () => {
   stack.edit("w1", { p2p_env: "theirs" });
   await stack.up();

@@ -18,7 +18,6 @@ import { fixAsReasonSays } from "../conditions/step";
 import { wasDeployed } from "../run/dropped";
 import { holdTask } from "../run/holdTask";
 import { type RunStart } from "../run/hooks";
-import { PARTIAL_RUN } from "../run/leftOut";
 import { type Task } from "../run/task";
 import { type LastInputs } from "../state/inputs";
 import { readState } from "../state/read";
@@ -30,10 +29,7 @@ const KEY_MISTYPED = condition({
   prevails: true,
   text: "A key that the host has had is now misspelt, or has an invalid value.",
   remedy: "correct the line, or delete it",
-  step: (subject) => {
-    const step = fixAsReasonSays(subject);
-    return step && { ...step, covers: { codes: [PARTIAL_RUN.code] } };
-  },
+  step: fixAsReasonSays,
 });
 
 /** A host gets nothing from the other keys. */
