@@ -70,6 +70,13 @@ describe("a name in a setting that matches no host", () => {
     expect(stack.hosts.calls).toEqual([]);
   });
 
+  it("is not assumed of a setting that has been encrypted", async () => {
+    stack.settings["standby"] = "h2";
+    await stack.up();
+    stack.encrypted = ["standby"];
+    expect((await stack.up()).recap.light).toBe("green");
+  });
+
   it("may be added, or outlast its host", async () => {
     Object.assign(stack.settings, service(["w1", "w2"]));
     await stack.up();

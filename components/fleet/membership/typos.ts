@@ -19,7 +19,7 @@ import { wasDeployed } from "../run/dropped";
 import { holdTask } from "../run/holdTask";
 import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
-import { type LastInputs } from "../state/inputs";
+import { ENCRYPTED, type LastInputs } from "../state/inputs";
 import { readState } from "../state/read";
 
 const KEY_MISTYPED = condition({
@@ -140,7 +140,11 @@ function hostPatternsIn(settings: PlainMapping): Map<string, string[]> {
     ...below("shard", "stacks"),
   ];
   const patternsOf = (value: unknown): string[] =>
-    [value].flat().flatMap((text) => (typeof text === "string" ? splitPatterns(text) : []));
+    [value]
+      .flat()
+      .flatMap((text) =>
+        typeof text === "string" && text !== ENCRYPTED ? splitPatterns(text) : [],
+      );
   return new Map([
     ...paths.map((path) => [path.join("."), patternsOf(valueAt(settings, path))] as const),
     ["standby", patternsOf(valueAt(settings, ["standby", "host"]) ?? settings["standby"])],

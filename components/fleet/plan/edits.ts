@@ -11,7 +11,7 @@ import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
 import { settingValue } from "../settings/fleetSettings";
 import { SECRETS } from "../settings/secrets";
-import { type LastInputs } from "../state/inputs";
+import { ENCRYPTED, type LastInputs } from "../state/inputs";
 import { readState } from "../state/read";
 import { withoutDigests } from "./hideSecrets";
 import { keyChanges } from "./keyChanges";
@@ -26,9 +26,6 @@ export interface InputEdit extends PlanEntry {
   /** Set if the key holds a variable of the daemon. */
   readonly variable?: string | undefined;
 }
-
-/** Stands for the value of an encrypted setting. */
-const ENCRYPTED = "(encrypted)";
 
 /** Returns the settings whose edits cannot be seen, such as `p2p:firewall`, because they are or were encrypted. */
 export const encryptedSettings = (...inputs: readonly LastInputs[]): string[] =>

@@ -14,3 +14,6 @@ export const lastInputs = z.object({
   files: byName(texts).optional(),
 });
 export type LastInputs = Stored<typeof lastInputs>;
+
+/** Stands for the value of an encrypted setting. */
+export const ENCRYPTED = "(encrypted)";
