@@ -28,7 +28,7 @@ export function textIfReadable(file: string): string | undefined {
 /** Returns the digest of a stack file or an inventory, whatever its line ends. */
 export const fileDigest = (text: string): string => shortDigest(text.replaceAll("\r\n", "\n"));
 
-/** Leaves the inventory's secrets out, because the state has this digest. They count among `SECRET_SETTINGS`. */
+/** Leaves the inventory's secrets out, because the state has this digest. Those in use count among `SECRET_SETTINGS`. */
 export const inventoryDigest = (text: string): string => fileDigest(withoutSecrets(text));
 
 const PROJECT_FILES = ["Pulumi.yaml", "Pulumi.yml"];

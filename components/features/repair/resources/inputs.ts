@@ -8,6 +8,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { type Path } from "../../../../hosts/finding";
+import { HOST_SCHEMA } from "../../../../hosts/schema";
+import { secretsIn } from "../../../../hosts/secrets";
 import { isConfigSecret } from "../../../fleet/resources/sdk";
 import { textOf } from "../../../fleet/resources/secretText";
 import { stackSource } from "../../../fleet/resources/source";
@@ -28,7 +31,6 @@ import {
   textIfReadable,
 } from "../programDigest";
 import { type Inputs } from "../state";
-import { secretsIn } from "../../../../hosts/secrets";
 
 /**
  * @param withOtherSecrets includes the secrets of the project that are not settings of the fleet
@@ -49,7 +51,9 @@ export async function inputsOf(
   ];
   const secrets = Object.fromEntries([
     ...settings.flatMap(({ key, value, isSecret }) => (isSecret ? [[key, value] as const] : [])),
-    ...secretsIn(inventory.root).map(({ path, secret }) => [path.join("."), secret] as const),
+    ...secretsIn(inventory.root)
+      .filter(({ path }) => config.inventoryCopy === "whole" || isUnderOurKey(path))
+      .map(({ path, secret }) => [path.join("."), secret] as const),
   ]);
   const policy =
     tailnet?.policy.base && textIfReadable(resolve(origin.directory, tailnet.policy.base));
@@ -72,6 +76,13 @@ export async function inputsOf(
     }),
   };
 }
+
+/**
+ * Returns whether a run uses the value at this place of the inventory. Other secrets must stop no pass, because
+ * `--fetch` cannot see that one has been replaced.
+ */
+const isUnderOurKey = ([top, , key = ""]: Path): boolean =>
+  top === "hosts" ? Object.hasOwn(HOST_SCHEMA, key) : String(top).startsWith("p2p_");
 
 /** Returns the digest of the stack's own file, or undefined if it has none. */
 export function stackFileDigest(): string | undefined {

@@ -117,6 +117,18 @@ describe("a pass", () => {
     expect(await pass()).toEqual(["h5"]);
   });
 
+  // `--fetch` cannot tell two inventories apart that differ only in their secrets.
+  it("minds only those secrets of the inventory that a host gets", async () => {
+    const secrets = (value: string) => ({ ssh_password: value, p2p_env: { HF_TOKEN: "first" } });
+    edit("h5", secrets("first"));
+    await up();
+    edit("h5", secrets("second"));
+    hosts.faults.set("h4", "stopped");
+    expect(await pass()).toEqual(["h4"]);
+    edit("h5", { p2p_env: { HF_TOKEN: "second" } });
+    await expect(pass()).rejects.toThrow("confirmed up: the secrets;");
+  });
+
   it.each<[string, () => unknown]>([
     ["the inventory", () => edit("h5", { status: "retired" })],
     ["p2p:source", () => (settings["source"] = source(2))],
