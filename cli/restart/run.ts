@@ -1,6 +1,7 @@
 /** Runs `fleet restart`. It changes no host's code, so it also starts a stopped daemon while a new commit waits. */
 
 import { commandLine } from "../../components/fleet/next/commandLine";
+import { awaitsLead } from "../../components/fleet/voters/leadership";
 import { lockedMacs, restartMac, withMacTurns } from "../shared/mac/rollback";
 import { type MacResult, macStep, NEEDS_PASSWORD } from "../shared/mac/turn";
 import { HostSelection, partition, type Probes } from "../shared/restarts/hostSelection";
@@ -32,6 +33,9 @@ export async function restart(patterns: readonly string[], options: RestartOptio
   const open = selection.chosen.filter((host) => !macs.some((mac) => mac.host === host));
   const { reached, unusable } = partition(open, probes);
   const old = reached.filter(({ facts }) => facts.oldDaemon);
+  const next = reached.filter(
+    ({ host, facts }) => host.coordinator && awaitsLead(host.name, facts),
+  );
   const detail = "an old daemon runs here, which only `up` with p2p:takeover replaces";
   const others: HostResult[] = [
     ...macs.map(
@@ -45,9 +49,18 @@ export async function restart(patterns: readonly string[], options: RestartOptio
     ...old.map(
       ({ host }) => ({ host: host.name, outcome: "held", detail, cause: "old-daemon" }) as const,
     ),
+    ...next.map(
+      ({ host }) =>
+        ({
+          host: host.name,
+          outcome: "held",
+          detail: "it is to lead, and would now do so beside the old leader, without its data",
+          cause: "move-waits",
+        }) as const,
+    ),
     ...unusable,
   ];
-  const hosts = reached.filter((one) => !old.includes(one));
+  const hosts = reached.filter((one) => !old.includes(one) && !next.includes(one));
   const ofOthers = await applyChange(
     selection,
     probes,

@@ -32,6 +32,7 @@ import { ISOLATED, isolatedNodes } from "../../../components/fleet/report/isolat
 import { type NodeStatus, stateOf, withRemarks } from "../../../components/fleet/report/state";
 import { STATES } from "../../../components/fleet/report/states";
 import {
+  awaitsLead,
   isBroken,
   judgeLeadership,
   type Leadership,
@@ -267,6 +268,8 @@ function probedStatus(
     ...(gpu ? { gpu } : {}),
     ...(work ? { work } : {}),
     ...(facts ? { ...hostRelease(facts), ...hostRound(facts), ...sinceStart(facts) } : {}),
+    // The move restarts it, which nothing else may do.
+    ...(host.coordinator && awaitsLead(name, facts ?? undefined) && { staleKeys: undefined }),
     ...(facts && hostObserved(facts)),
     ...(!facts && isSeenAlive(name, seen) ? { inMesh: true as const } : {}),
   };

@@ -89,6 +89,10 @@ function stepsFor(
       return [
         byHand(`To replace the old daemon on ${hosts}, set p2p:takeover, and run`, up, urgency),
       ];
+    case "move-waits": {
+      const advice = `To finish the move of the leader, which restarts ${hosts} on the pinned commit`;
+      return [change(advice, commandLine(scope, "up"), "leader")];
+    }
     case "too-new":
       return [byHand(`Install the newer p2p-fleet, and then ${verb} ${hosts}`, again, urgency)];
     case "no-way-back": {

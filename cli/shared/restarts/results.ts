@@ -46,6 +46,8 @@ type Cause =
   | HostFault
   | "not-installed"
   | "old-daemon"
+  /** It is to lead, and has not taken over yet. */
+  | "move-waits"
   /** A newer version of p2p-fleet has installed it. */
   | "too-new"
   /** It has no previous release that it may run. */

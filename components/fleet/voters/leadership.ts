@@ -94,6 +94,16 @@ export function follows(node: string, facts: Facts | undefined): string | null {
 }
 
 /**
+ * Returns whether the planned leader has been prepared for a move, and still follows the old one. Its inventory names it
+ * by then, so a restart would make it a second leader, without the data.
+ */
+export function awaitsLead(node: string, facts: Facts | undefined): boolean {
+  // A forwarder watches for the absence of the leader that it was given, unless that is its own node.
+  const isAssigned = facts?.paths?.error === null && !facts.paths.absence;
+  return isAssigned && (follows(node, facts) ?? node) !== node;
+}
+
+/**
  * Returns true for a node that could not be asked, while a daemon names it as its leader and has just heard from it.
  */
 export function isNamedByFollowers(node: string, facts: LeaderObservation["facts"]): boolean {

@@ -74,6 +74,8 @@ function keysAfter(task: Task, result: TaskResult | undefined): readonly string[
   const { prepare, facts } = task;
   const files = prepare.spec.state === "present" ? prepare.spec.files : [];
   const copy = files.find((file) => file.readAtStart);
+  // A move that waits will restart both leaders, in an order that keeps them from leading together.
+  if (task.handover) return [];
   if (!copy || facts?.service?.state !== "running" || isRestarted(task, result)) return [];
   const getsCopy = pulumi.runtime.isDryRun()
     ? prepare.decision.kind === "needed" && result?.prepare.kind === "not run"
