@@ -6,6 +6,7 @@
 
 import { type Finding, formatPath, type Path } from "../../../hosts/finding";
 import { isMapping, type PlainMapping } from "../../../hosts/mapping";
+import { selfManagedHosts } from "../../../hosts/plan/selfManaged";
 import { PRICE_KEY } from "../../../hosts/price";
 import { SCOPE_KEY } from "../../../hosts/providers";
 import { HOST_SCHEMA } from "../../../hosts/schema";
@@ -104,15 +105,18 @@ export function withoutTypos(inputs: LastInputs, start: RunStart): LastInputs {
 }
 
 /**
- * Returns a sentence for each typing error that concerns the whole fleet.
+ * Returns a sentence for each typing error that no hold can contain: it concerns the whole fleet, or a self-managed
+ * node, whose folder anybody may install.
  * @param settings this run's, as the stack would store them
  */
 export function typosOfFleet(known: Known, settings: PlainMapping): string[] {
   const last = lastInputsOf(known);
   if (!last) return [];
+  const ofHosts = typosOfHosts(known);
   const ofInventory = [
     ...typosIn([], ["p2p_discovery"], last, known),
     ...typosIn(["p2p_discovery"], ["methods"], last, known),
+    ...selfManagedHosts(known.plan).flatMap(({ name }) => ofHosts.get(name) ?? []),
   ];
   const names = [...known.plan.hosts.keys()];
   const before = hostPatternsIn(last.settings);

@@ -43,3 +43,18 @@ it.each([
   expect(fleet.outputs.recap?.leader?.leaders).toContain("h3");
   expect((await world.type(["restart", "h3"])).code).toBe(0);
 });
+
+it("makes no folder from an entry of the Mac in which a key has been misspelt", async () => {
+  await begin();
+  const { fleet } = world;
+  const folder = () => fleet.outputs.hosts?.["h1"]?.folder?.digest;
+  fleet.edit("h1", { p2p_env: { A: "1" } });
+  await typeAll(world, "up", "install h1");
+  const installed = folder();
+  fleet.edit("h1", { p2p_env: undefined, p2p_evn: { A: "1" } });
+  const { code, text } = await world.type(["up"]);
+  expect([code, folder()]).toEqual([1, installed]);
+  expect(text).toMatch(/hosts\.h1\.p2p_evn.*Did you mean/);
+  fleet.edit("h1", { p2p_evn: undefined });
+  expect((await world.type(["up"])).text).toContain("npx fleet install h1");
+});
