@@ -146,7 +146,7 @@ function forMac(
 
 function pushNewPin(deployment: Deployment): NextStep[] {
   if (!hasNewCommit(deployment)) return [];
-  const advice = `Commit and push ${deployment.file}. Until then, other checkouts still pin ${short(deployment.pinned)}, and an up from there ships ${short(deployment.pinned)} again`;
+  const advice = `Commit and push ${deployment.file}. Until then, an up from another checkout ships ${short(deployment.pinned)} again`;
   return [{ ...byHand(advice, undefined, "later"), isAlwaysShown: true }];
 }
 

@@ -97,7 +97,7 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
 /** The run that waits also updates the hosts that wait for these, such as voters that lack a canary. */
 const waitStep = (names: readonly string[], limit: readonly string[]): NextStep => ({
   ...change(
-    `Wait for the ${names.length === 1 ? "job" : "jobs"} on ${hostList(names, SHOWN_HOSTS)} to end, and then finish the update. This can take hours, and keeps the stack locked`,
+    `Wait for the ${names.length === 1 ? "job" : "jobs"} on ${hostList(names, SHOWN_HOSTS)} and finish the update, which can lock the stack for hours`,
     { limit, variables: [WAIT_FOR_JOBS] },
   ),
   urgency: "code",
