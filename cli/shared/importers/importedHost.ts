@@ -20,6 +20,9 @@ export interface Imported {
   readonly ignored: readonly string[];
 }
 
+export const isPortNumber = (port: number): boolean =>
+  Number.isInteger(port) && port > 0 && port <= 65_535;
+
 /** Creates a host from texts. Empty values are left out; an invalid port is added to `ignored`. */
 export function importedHost(
   name: string,
@@ -27,7 +30,7 @@ export function importedHost(
   ignored: Set<string>,
 ): ImportedHost {
   const port = Number(values.port || 22);
-  const isPort = Number.isInteger(port) && port > 0 && port <= 65_535;
+  const isPort = isPortNumber(port);
   if (!isPort) ignored.add(`the port of ${name} (not a port number)`);
   return {
     name,

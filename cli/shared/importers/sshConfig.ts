@@ -4,6 +4,7 @@ import {
   type Imported,
   type ImportedHost,
   importedHost,
+  isPortNumber,
   MAX_HOSTS,
   tooManyHosts,
 } from "./importedHost";
@@ -60,8 +61,8 @@ function shadowedEntries(all: readonly ConfigSection[], hosts: readonly Imported
       if (!host) return [];
       const isOtherAddress =
         address?.includes("%") === false && address.toLowerCase() !== host.ssh_host.toLowerCase();
-      if (!isOtherAddress && (port === undefined || Number(port) === (host.ssh_port ?? 22)))
-        return [];
+      const isOtherPort = isPortNumber(Number(port)) && Number(port) !== (host.ssh_port ?? 22);
+      if (!isOtherAddress && !isOtherPort) return [];
       const place = `${address ?? name}${port === undefined ? "" : ` port ${port}`}`;
       return [`${place} (an earlier block decides for ${name})`];
     });
