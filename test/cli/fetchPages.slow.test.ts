@@ -36,9 +36,10 @@ function breaking(path: string, replace: (reply: Reply, url: URL) => Reply): voi
 }
 
 describe.each(Object.keys(client.LIST_APIS) as ProviderName[])("the API of %s", (provider) => {
-  it("gives all of 120 machines with their addresses, and proves which one is gone", async () => {
+  it("gives all of 120 machines with their addresses, and proves which one is gone if it covers the account", async () => {
     const { code, text, gone } = await sync(provider, [1, 120, 121]);
-    expect([code, gone]).toEqual([0, 1]);
+    // Their keys see one project, which the list does not name.
+    expect([code, gone]).toEqual(["hetzner", "lambda"].includes(provider) ? [1, 0] : [0, 1]);
     expect(ALL.filter((n) => !text.includes(`ssh_host: ${addressOf(n)}\n`))).toEqual([]);
     expect(listRequests()).toHaveLength(provider === "vultr" ? 6 : 5);
   });
