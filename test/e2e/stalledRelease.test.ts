@@ -159,7 +159,11 @@ onLab("a commit with a fault that ends no process", () => {
       'echo "$(id -un) $(git log -1 --format=%s) $PLANTED"; false',
     ];
     fleet.configure("p2p:rollout", { soakSeconds: 0, canaryCommand });
-    expect(await deploy("Checked")).toMatch(/^1: .*exit code 1: ubuntu Checked \[secret\]/);
+    // A commit that leaves the daemon's files as they are restarts nothing, and so has no canary.
+    const comment: Edit = ["worker.py", /$/, "# Checked\n"];
+    expect(await deploy("Checked", comment)).toMatch(
+      /^1: .*exit code 1: ubuntu Checked \[secret\]/,
+    );
     expect(await running()).toEqual(["Good", "Good"]);
   });
 
