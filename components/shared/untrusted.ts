@@ -17,6 +17,8 @@ const WORKFLOW_COMMAND =
  * Pulumi.
  */
 const DIRECTIVE = /(?<=##)(?=(?:vso|teamcity)?\[)|(?<=<\{)(?=%)/gi;
+/** Matches texts with nothing to clean. Most are names of nodes, and every host lists all the others. */
+const PLAIN = /^[\w ./-]*$/;
 
 /**
  * Returns the text so that it commands no terminal, CI runner or Pulumi, and shows no password of an address. Newline
@@ -31,6 +33,7 @@ export function clean(value: string): string {
  * Cleans like `clean`, and also removes line breaks, so that the text cannot add a line that looks like one of ours.
  */
 export function singleLine(value: string): string {
+  if (PLAIN.test(value)) return value;
   return clean(value).replace(/[\n\t]+/g, " ");
 }
 
@@ -42,17 +45,16 @@ const startOf = (value: string, max: number): string =>
 const endOf = (value: string, max: number): string =>
   value.slice(value.length - max).replace(/^[\udc00-\udfff]/, "");
 
-/**
- * Accepts a text, and makes it one clean line of at most `max` characters. A longer one gets `…` in place of its middle,
- * because its end often has the cause.
- */
-export const text = (max: number) =>
-  z.string().transform((value) => {
-    const line = singleLine(value);
-    if (line.length <= max) return line;
-    const half = Math.floor(max / 2);
-    return `${startOf(line, half)}…${endOf(line, max - half - 1)}`;
-  });
+/** Returns one clean line. A text that is too long gets `…` in place of its middle, because its end often has the cause. */
+function shortLine(value: string, max: number): string {
+  const line = singleLine(value);
+  if (line.length <= max) return line;
+  const half = Math.floor(max / 2);
+  return `${startOf(line, half)}…${endOf(line, max - half - 1)}`;
+}
+
+/** Accepts a text, and makes it one clean line of at most `max` characters. */
+export const text = (max: number) => z.string().transform((value) => shortLine(value, max));
 
 /** Accepts a text like `text`, but keeps its line breaks: for the content of a file, or a diff. */
 export const lines = (max: number) => z.string().transform((value) => startOf(clean(value), max));
@@ -67,34 +69,42 @@ export const list = <T extends z.ZodType>(item: T, max: number) =>
     .transform((items) => items.slice(0, max))
     .pipe(z.array(item));
 
-/** Accepts the name of a node, which has at most 128 characters. */
-export const nodeName = text(128);
+const NAME_LENGTH = 128;
+
+/** Accepts the name of a node. */
+export const nodeName = text(NAME_LENGTH);
 
 /** Accepts any number of nodes' names. Only the limit on the whole output applies, so that no node is dropped. */
-export const nodeNames = z.array(nodeName);
+export const nodeNames = z
+  .array(z.string())
+  .transform((names) => names.map((name) => shortLine(name, NAME_LENGTH)));
 
 /** Returns the paths of the lists in `raw` of which `list` has kept only the start in `parsed`. */
 export function cutLists(raw: unknown, parsed: unknown, path: readonly string[] = []): string[] {
   if (!raw || !parsed || typeof raw !== "object" || typeof parsed !== "object") return [];
   const isList = Array.isArray(raw) && Array.isArray(parsed);
   if (isList && parsed.length > 0 && parsed.length < raw.length) return [path.join(".")];
+  if (Object.values(parsed).every((item) => typeof item !== "object")) return [];
   return Object.entries(parsed).flatMap(([key, item]) =>
-    typeof item === "object" ? cutLists(Reflect.get(raw, key), item, [...path, key]) : [],
+    cutLists(Reflect.get(raw, key), item, [...path, key]),
   );
+}
+
+const KEY_LENGTH = 300;
+
+/** Returns a mapping's first entries under clean keys. Nearly always that is the mapping itself, which is not copied. */
+function firstEntries(raw: unknown, max: number): unknown {
+  if (!raw || typeof raw !== "object" || Array.isArray(raw)) return raw;
+  const keys = Object.keys(raw);
+  const cleanKey = (key: string): string => singleLine(key).slice(0, KEY_LENGTH);
+  if (keys.length <= max && keys.every((key) => cleanKey(key) === key)) return raw;
+  const entries = Object.entries(raw).slice(0, max);
+  return Object.fromEntries(entries.map(([key, item]) => [cleanKey(key), item]));
 }
 
 /** Accepts a mapping, and keeps its first `max` entries; keys are cleaned and cut to 300 characters. */
 export const record = <T extends z.ZodType>(value: T, max = Infinity) =>
-  z
-    .record(z.string(), z.unknown())
-    .transform((entries) =>
-      Object.fromEntries(
-        Object.entries(entries)
-          .slice(0, max)
-          .map(([key, item]) => [singleLine(key).slice(0, 300), item]),
-      ),
-    )
-    .pipe(z.record(z.string(), value));
+  z.preprocess((raw) => firstEntries(raw, max), z.record(z.string(), value));
 
 export type Parsed<T> =
   { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: string };

@@ -289,14 +289,20 @@ function daemonFacts(host: SimulatedHost, sound: Facts, { running, isNew }: Surr
   }
   const leader = leads(host) ? host : running.find(leads);
   const view = { role: leader === host ? "leader" : "follower", leaderId: leader?.name ?? null };
-  const alive = running.filter((one) => one !== host).map(({ name }) => name);
-  const heard = Object.fromEntries(alive.map((one) => [one, 1]));
+  const peers = running.filter((one) => one !== host);
+  const alive = peers.map(({ name }) => name);
   const voters = host.setting("RINGRIFT_P2P_VOTERS").split(",");
+  // The agent reports every peer's disk, but the last heartbeat only of the voters and the leader.
+  const watched = alive.filter((name) => voters.includes(name) || name === leader?.name);
+  const heard = Object.fromEntries(watched.map((name) => [name, 1]));
+  const disks = Object.fromEntries(
+    peers.map(({ name, fault }) => [name, fault === "full disk" ? 100 : 50]),
+  );
   return {
     service,
     port,
     listening: host.active ? [host.active.health] : [],
     health: { ...health, ...view, uptimeSeconds: isNew ? 5 : 3600 },
-    status: { ...status, ...view, alive, voters, heard },
+    status: { ...status, ...view, alive, voters, heard, disks },
   };
 }
