@@ -6,6 +6,7 @@ import { until } from "../../lab/fleet/until";
 import { describeUnless } from "../skip";
 import { difference, type HostSnapshot, snapshot } from "./hostSnapshot";
 import { LabFleet } from "./labFleet";
+import { preferLab } from "./preferLab";
 import { findInFolder, findOnHost, watchCommandLines } from "./secretSearch";
 
 // Not covered: the real orchestrator, which is a stand-in here, and macOS (launchd files are only rendered and parsed).
@@ -37,6 +38,8 @@ describeUnless(why)("the program on a lab", () => {
 
   beforeAll(async () => {
     fleet = await LabFleet.up({ hasPassphrase: true, relay: true });
+    // Eight forwarders have to finish their handshakes in time, also on a busy machine.
+    preferLab(fleet.lab.id);
     await fleet.stopQuickly(LIVE);
     before = await snapshots();
     await fleet.setSecret("p2p:clusterToken", TOKEN);
