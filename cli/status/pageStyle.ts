@@ -77,7 +77,9 @@ tr:has(+ .below), tr:has(+ .below) td { padding-bottom: 0; border-bottom: 0; }
   .next { order: -1; }
 }
 @media (max-width: 40rem) {
-  h1 { font-size: 1.15rem; }
+  h1 { font-size: 1.15rem; line-height: 1.25; }
+  .cards { gap: .5rem; }
+  .cards section { padding: .5rem .75rem; }
   body { padding: .75rem; }
   .next { padding: .5rem; }
   td.gauge { font-size: .8rem; }
