@@ -182,6 +182,8 @@ describe("a pass", () => {
   });
 
   it.each([[["h5"]], [["h4", "h5"]]])("spends no repairs while it waits for %s", async (busy) => {
+    // With `drain`, a busy worker gets a turn, in which it is deferred. The next test is about that.
+    settings["busyWorkers"] = "defer";
     settings["secretEnv"] = { KEY: "the first value" };
     await up();
     settings = { ...settings, source: source(2), secretEnv: { KEY: "the second value" } };
