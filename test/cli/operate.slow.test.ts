@@ -210,7 +210,7 @@ Next:
     hosts.broken.add("v3");
     const { stdout } = await fleet("restart", "*", "--yes", "--stack", "prod");
     expect(flat(stdout)).toMatch(
-      /Next: 1\. [^:]*: npx fleet why --stack prod w1 2\. [^:]*: npx fleet restart --stack prod v1 v2 w2 3\. Check whether v3 has stopped.* 4\. [^:]*: npx fleet restart --stack prod v3/,
+      /Next: 1\. [^:]*: npx fleet why --stack prod w1 2\. [^:]*: npx fleet restart --stack prod v1 v2 w2 3\. Log in to v3.* 4\. [^:]*: npx fleet restart --stack prod v3/,
     );
   });
 

@@ -79,7 +79,7 @@ function stepsFor(
   const { scope, leader, verb } = operation;
   const [hosts, again] = [nameHosts(names, leader), operation.again(names)];
   const first = names.find((name) => name === leader) ?? names[0] ?? "";
-  const urgency = first === leader ? "leader" : cause === "unreachable" ? "absent" : "host";
+  const urgency = first === leader ? "leader" : outcome === "unreachable" ? "absent" : "host";
   const command: StepSubject["command"] = (...words) => commandLine(scope, ...words);
   const up = commandLine({ ...scope, limit: names }, "up");
   switch (cause) {
