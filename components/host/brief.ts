@@ -3,6 +3,7 @@
  * state keeps inputs twice for each host, so the whole spec, with its secrets, is sent to the host beside that input.
  */
 
+import { replaceSecrets } from "../../hosts/secrets";
 import { sha256, shortened } from "./digest";
 import { type JoinSpec } from "./join";
 import {
@@ -15,7 +16,6 @@ import {
   type RenderedService,
   type SecretsSpec,
 } from "./spec";
-import { replaceSecrets } from "../../hosts/secrets";
 import { withoutTokens } from "./urlCredentials";
 
 /** A firewall's list with more addresses than this is shortened to its ranges. */

@@ -5,9 +5,9 @@ import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { renderPreview } from "../../cli/ci/markdown";
 import { sinceReview } from "../../cli/ci/review";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { shownLine } from "../../hosts/secrets";
 import { recapOf } from "../components/fleet/plan/screens";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../simulation/stack";
-import { shownLine } from "../../hosts/secrets";
 
 const stack = new SimulatedStack(["h1", "w1", "w2"], ["h1"]);
 const ENTRIES = stack.entries;

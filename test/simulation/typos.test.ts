@@ -1,7 +1,7 @@
 /** A typing error that replaces what the last `up` applied must not take it from running hosts. */
 
-import { declare } from "../../components/program/declare";
 import { comparePlans } from "../../components/features/declared/compare";
+import { declare } from "../../components/program/declare";
 import { loadInventory } from "../../hosts/inventory";
 import { sourcesOf } from "./diffClaims";
 import { SimulatedStack, withoutWaiting } from "./stack";

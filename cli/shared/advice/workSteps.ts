@@ -261,7 +261,12 @@ export function problemStep(
           : onHost(context, "logs"),
       );
     }
-    default:
+    case "claims-refused":
+    case "data-lost":
+    case "nothing-completes":
+    case "promoted-models-stale":
+    case "queue-unreadable":
+    case "training-files-stale":
       return fleetStep(problem, context);
   }
 }

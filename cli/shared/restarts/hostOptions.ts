@@ -1,6 +1,6 @@
 /** Has the arguments, options and help that `fleet restart`, `fleet rollback` and `fleet drain` share. */
 
-import { Command, Option } from "commander";
+import { type Command, Option } from "commander";
 import { splitPatterns } from "../../../components/fleet/common/limit";
 import { limitOption } from "../options/limitOption";
 import { inventoryOption, stackOption } from "../stack/settings";

@@ -114,7 +114,19 @@ function stepsFor(
     }
     case undefined:
       break;
-    default: {
+    case "crashed":
+    case "degraded":
+    case "expired":
+    case "host-key-changed":
+    case "login-refused":
+    case "needs-ssh":
+    case "slow":
+    case "stalled":
+    case "stopped":
+    case "stopped-at-owner":
+    case "tailscale-ssh":
+    case "unreachable":
+    case "untrusted": {
       const subject = {
         ...operation,
         hosts: names,

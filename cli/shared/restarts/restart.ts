@@ -24,7 +24,13 @@ import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { NETWORK } from "../stack/mistakes";
 import { restartAfterJobs } from "./afterJobs";
 import { approve, interruptibly } from "./approval";
-import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
+import {
+  type HostSelection,
+  partition,
+  type Probes,
+  type Reached,
+  runAgent,
+} from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { pauseForRollback } from "./repairPause";
 import {

@@ -1,11 +1,11 @@
 /** Compares named values, lists and texts. Pure. */
 
+import { shownLine, shownValue } from "../../../hosts/secrets";
 import { type Change } from "../../fleet/common/planTypes";
 import { textOf } from "../../fleet/plan/keyChanges";
 import { differences } from "../../fleet/plan/values";
 import { lineDiff } from "../../shared/diff";
 import { type Properties } from "./types";
-import { shownLine, shownValue } from "../../../hosts/secrets";
 
 export function propertyChanges(before: Properties, after: Properties): Change[] {
   return Object.keys({ ...before, ...after }).flatMap((name): Change[] => {

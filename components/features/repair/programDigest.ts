@@ -8,8 +8,8 @@
 import { readFileSync, statSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { parse } from "yaml";
-import { sha256, shortDigest } from "../../host/digest";
 import { withoutSecrets } from "../../../hosts/removeSecrets";
+import { sha256, shortDigest } from "../../host/digest";
 
 /** The names of three of the inputs. */
 export const PROGRAM = "the program";

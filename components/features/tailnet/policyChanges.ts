@@ -1,6 +1,7 @@
 /** Lists for the plan what writing a policy changes in the one that is in force. Pure. */
 
 import { isMapping } from "../../../hosts/mapping";
+import { shownLine } from "../../../hosts/secrets";
 import { type Change } from "../../fleet/common/planTypes";
 import { textOf } from "../../fleet/plan/keyChanges";
 import { TAILNET_POLICY } from "../../fleet/plan/networkSteps";
@@ -9,7 +10,6 @@ import { fieldsOf, readRules, type Rule } from "./access/rules";
 import { portsText } from "./access/text";
 import { LIVE } from "./decidePolicy";
 import { canonical, jsonValueOf, readPolicy } from "./hujson";
-import { shownLine } from "../../../hosts/secrets";
 
 const SHOWN_ADDRESSES = 4;
 /** These sections have lines of their own, or allow nothing. */

@@ -5,8 +5,10 @@ import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { planFirewall } from "../../../hosts/plan/firewall";
 import { withRelayModes } from "../../../hosts/relayMode";
 import { type ProbeResult } from "../../host/probe/types";
+import { addressTokens } from "../../host/urlCredentials";
 import { factsOf } from "../conditions/commandDecision";
 import { onOwnMachines, skipUninstalled } from "../membership/tasks";
+import { isEncryptedIn } from "../plan/edits";
 import { runProgress } from "../resources/progress";
 import { guardHeldHosts, stageAll } from "../resources/stage";
 import { withFreeCanary } from "../rollout/freeCanary";
@@ -21,8 +23,6 @@ import { resultsWithoutProbe } from "../run/withoutProbe";
 import { carriesTransfers } from "../settings/transfersMode";
 import { settleToken, tokenOf } from "./fleetToken";
 import { probeAndCorrectGoals } from "./probe";
-import { addressTokens } from "../../host/urlCredentials";
-import { isEncryptedIn } from "../plan/edits";
 
 /** Holds every host's goal (its desired state), and what the probe found there. */
 export interface ProbedFleet {

@@ -8,12 +8,12 @@ import { mirrorWithLogin } from "../../host/installPython";
 import { type ProbeResult } from "../../host/probe/types";
 import { withProxy } from "../../host/proxyShell";
 import { stageScript } from "../../host/remoteText";
+import { withoutTokens } from "../../host/urlCredentials";
 import { matchesLimit } from "../common/limit";
 import { factsOf } from "../conditions/commandDecision";
 import { STAGE_DEADLINE_WITHOUT_PYTHON } from "../resources/stage";
 import { type HostGoal } from "../run/goals";
 import { type RunStart } from "../run/hooks";
-import { withoutTokens } from "../../host/urlCredentials";
 
 type Probes = ReadonlyMap<string, ProbeResult>;
 

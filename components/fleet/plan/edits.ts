@@ -2,7 +2,11 @@
 
 import { type Inventory } from "../../../hosts/inventory";
 import { isMapping, type PlainMapping } from "../../../hosts/mapping";
+import { sourcesIn } from "../../../hosts/plan/firewall";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { HIDDEN, replaceSecrets } from "../../../hosts/secrets";
 import { shortDigest } from "../../host/digest";
+import { type FirewallSpec } from "../../host/spec";
 import { warningKeys } from "../common/findings";
 import { type PlanEntry } from "../common/planTypes";
 import { type Outcome } from "../conditions/outcome";
@@ -15,10 +19,6 @@ import { ENCRYPTED, type LastInputs } from "../state/inputs";
 import { readState } from "../state/read";
 import { withoutDigests } from "./hideSecrets";
 import { keyChanges } from "./keyChanges";
-import { HIDDEN, replaceSecrets } from "../../../hosts/secrets";
-import { sourcesIn } from "../../../hosts/plan/firewall";
-import { type FleetPlan } from "../../../hosts/plan/types";
-import { type FirewallSpec } from "../../host/spec";
 
 export interface InputEdit extends PlanEntry {
   /** The edited key of the inventory or of a host's entry, or the setting, such as `p2p:paths`. A whole entry has none. */

@@ -1,5 +1,6 @@
 /** Lists the values that `up` would change on one probed host, and marks those that are detail. Pure. */
 
+import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Drift, type DriftKind } from "../../host/drift";
 import { type Facts } from "../../host/facts";
 import { installedFrom } from "../../host/facts/installed";
@@ -10,7 +11,6 @@ import { type PlannedCommand, type Task } from "../run/task";
 import { detailIf, type Explains, markVariables } from "./detail";
 import { fileMark, firewallMark } from "./edits";
 import { daemonChanges, driftChange, serviceChanges } from "./values";
-import { type FleetPlan } from "../../../hosts/plan/types";
 
 /** Says how a host's changes are read beside what the plan has named. */
 export interface HostReading {

@@ -2,12 +2,12 @@
 
 import { sourcesIn } from "../../../hosts/plan/firewall";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { shownLine } from "../../../hosts/secrets";
 import { withDaemonPython } from "../../host/names";
 import { shownName } from "../../host/serviceNames";
 import { type PreparePresent, type Release } from "../../host/spec";
 import { type Change } from "../common/planTypes";
 import { runsOn, type Services } from "../settings/features/services";
-import { shownLine } from "../../../hosts/secrets";
 
 /** Explains the services whose names say nothing to a newcomer. */
 const EXPLAINED: Readonly<Record<string, string>> = {

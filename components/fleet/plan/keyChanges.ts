@@ -2,9 +2,9 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { type PlainMapping } from "../../../hosts/mapping";
+import { shownValue } from "../../../hosts/secrets";
 import { type Change } from "../common/planTypes";
 import { differences } from "./values";
-import { shownValue } from "../../../hosts/secrets";
 
 export const textOf = (value: unknown): string =>
   typeof value === "string" ? value : JSON.stringify(value);

@@ -1,11 +1,11 @@
 /** Describes the engine's steps for resources other than hosts' commands. Pure. */
 
+import { shownLine } from "../../../hosts/secrets";
 import { lineDiff } from "../../shared/diff";
 import { type PlannedStep } from "../common/planTypes";
 import { type ChangePlan, type PlanEntry } from "../common/planTypes";
 import { nameInUrn } from "../common/record";
 import { differences } from "./values";
-import { shownLine } from "../../../hosts/secrets";
 
 export type { PlannedStep };
 

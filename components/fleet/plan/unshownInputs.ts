@@ -3,13 +3,13 @@
  * the files themselves would not do, because some contain the time of the run. Pure.
  */
 
+import { HIDDEN, replaceSecrets, secretsIn } from "../../../hosts/secrets";
 import { shortDigest } from "../../host/digest";
 import { type ChangePlan, type PlanEntry } from "../common/planTypes";
 import { type RunStart } from "../run/hooks";
 import { type FleetOutputs } from "../run/outputs";
 import { type Task } from "../run/task";
 import { driftOf } from "./hostValues";
-import { HIDDEN, replaceSecrets, secretsIn } from "../../../hosts/secrets";
 
 /** Returns the inputs' digests, or undefined if the entries show every value that changes. */
 export function unshownInputs(

@@ -1,10 +1,10 @@
 /** Finds the values that change on a host, from what the host reports. Pure. */
 
+import { shownLine, shownValue } from "../../../hosts/secrets";
 import { type DriftText } from "../../host/drift";
 import { type Installed } from "../../host/facts/installed";
 import { shownName } from "../../host/serviceNames";
 import { type Change } from "../common/planTypes";
-import { shownLine, shownValue } from "../../../hosts/secrets";
 
 /** We join these values with commas, so they are compared item by item. All others are plain text. */
 const LISTS = ["--peers", "--relay-peers", "RINGRIFT_P2P_VOTERS", "RINGRIFT_P2P_BOOTSTRAP_SEEDS"];

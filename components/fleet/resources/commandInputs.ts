@@ -1,13 +1,13 @@
 /** Builds the inputs of a host's commands, and decides what diffs and saved plans get to see of them. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { shownLine } from "../../../hosts/secrets";
 import { phaseText } from "../../host/remoteText";
 import { type CommandDecision, describeDrift } from "../conditions/commandDecision";
 import { type Runner, type ActivateOptions } from "../run/task";
 import { type Call } from "./hostCommands";
 import { hasStoredInputs } from "./operations";
 import { engineCommand } from "./stackRun";
-import { shownLine } from "../../../hosts/secrets";
 
 /** Returns a command's input as JSON: the desired state first, then why the command runs or waits. */
 export function stdinOf(spec: object, decision: CommandDecision): string {

@@ -1,6 +1,7 @@
 /** Reads what a run needs from the outputs of the last finished one. */
 
 import { type Machine } from "../../host/machine";
+import { isOlder } from "../../shared/version";
 import { type Outputs } from "../common/record";
 import { type Debt } from "../conditions/outcome";
 import { type GuestsOutput } from "../state/guests";
@@ -16,7 +17,6 @@ import { type TunnelState } from "../state/tunnels";
 import { type VerdictsState } from "../state/verdicts";
 import { wasDeployed } from "./dropped";
 import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs";
-import { isOlder } from "../../shared/version";
 
 /**
  * In format 1 the state has a component for each host. In format 2 it has one for all of them, which makes runs faster.

@@ -1,6 +1,7 @@
 /** Says which edits of the inventory wait for a restart. A run does not restart for them, because that would end jobs. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { replaceSecrets } from "../../../../hosts/secrets";
 import { type Notice, withAdvice } from "../../../fleet/conditions/notice";
 import { change } from "../../../fleet/conditions/step";
 import { commandLine } from "../../../fleet/next/commandLine";
@@ -13,7 +14,6 @@ import { SERVICE_RESTART } from "../../../host/restart";
 import { valuesReadAtStart } from "../../../ringrift/startKeys";
 import { hostList } from "../../../shared/hostList";
 import { describeKeys } from "./text";
-import { replaceSecrets } from "../../../../hosts/secrets";
 
 const SHOWN_HOSTS = 6;
 

@@ -1,8 +1,8 @@
 /** Decides about the tailnet's policy in a run: collects the files and API responses that the decision needs. */
 
 import { readFileSync } from "node:fs";
-import { decodeText } from "../../../../hosts/encoding";
 import { resolve } from "node:path";
+import { decodeText } from "../../../../hosts/encoding";
 import { tagOf, voterTag } from "../../../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { type FleetConfig } from "../../../fleet/run/fleetConfig";

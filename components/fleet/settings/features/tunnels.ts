@@ -2,8 +2,8 @@
 
 import { domainToASCII } from "node:url";
 import * as z from "zod";
-import { isOlder } from "../../../shared/version";
 import { entryHostname, whyUnusable } from "../../../../hosts/plan/tunnelNames";
+import { isOlder } from "../../../shared/version";
 import { choice, count, feature, flag, mapping, optional, text } from "../kinds";
 
 /** Accounts, zones and records have IDs of this form. */
