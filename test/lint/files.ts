@@ -21,6 +21,8 @@ export function exemptFiles(): string[] {
 export function languageOf(path: string): Language | undefined {
   const known = EXTENSIONS[extname(path)];
   if (known) return known;
+  // Such a file is data, as are the scripts that earlier releases have left on hosts.
+  if (extname(path) === ".txt") return undefined;
   const shebang = /^#!.*/.exec(readFileSync(path, "latin1"))?.[0] ?? "";
   if (/[/ ]python[\d.]*(\s|$)/.test(shebang)) return "python";
   return /[/ ](ba|da|k)?sh(\s|$)/.test(shebang) ? "shell" : undefined;

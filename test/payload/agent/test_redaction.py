@@ -66,7 +66,9 @@ class Quotes(OnHost):
             "relay.json": '{"h1": {"url": "tls://h1:plain%2Fthree@h2:4222"}}',
             "alerts.yml": "receivers:\n  - routing_key: plain-four\n",
         }
-        files = {paths.SECRET_ENV.replace("secret-env-", name): one for name, one in contents.items()}
+        files = {
+            paths.SECRET_ENV.replace("secret-env-", name): one for name, one in contents.items()
+        }
         for path, text in files.items():
             self.write(path, text)
         with mock.patch.object(state, "load", lambda: {"secrets": files}):
@@ -106,5 +108,11 @@ class ReportedFailure(OnHost):
         self.assertEqual(json.loads(self.sent(body)), expected)
 
     def test_is_otherwise_unchanged(self):
-        for body in (b'{"error":"no board"}', b'{"error": null}', b'{"error": [1]}', b"[]", b"\xff"):
+        for body in (
+            b'{"error":"no board"}',
+            b'{"error": null}',
+            b'{"error": [1]}',
+            b"[]",
+            b"\xff",
+        ):
             self.assertEqual(self.sent(body), body)
