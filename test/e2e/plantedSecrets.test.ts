@@ -138,6 +138,8 @@ ask(leader, "/work/fail", {"work_id": job["work_id"], "error": "${error}"})`,
     fleet.configure("p2p:requirements", ["absent-package"]);
     expect(await up()).toMatch(/pip: .*absent-package/);
     fleet.configure("p2p:requirements", undefined);
+    // The lab's folder is no checkout, so git would not be asked for the commit.
+    await fleet.on("h4", "mv ~/ringrift ~/ringrift.old");
     fleet.configure("p2p:source", { commit: "a".repeat(40) });
     await setSecret(
       "p2p:source.repository",
