@@ -26,7 +26,8 @@ PATTERNS = (
     r"(?i)(\b(?:bearer|basic) )[\w.~+/=-]{8,}",
     r"""(?i)((?:key|token|secret|pass(?:word|wd|phrase)?|credentials?|auth)["']?(?:=|: ?| = ))"""
     # The lookahead spares error messages such as "cannot get token: no module named x".
-    r"""(?!(?<=: )(?:name|cannot|unable|no|module|API|'\w+' object) )(?:"[^"\n]*"|'[^'\n]*'|[^\s,;&]+)""",
+    r"""(?!(?<=: )(?:name|cannot|unable|no|module|API|'\w+' object) )"""
+    r"""(?:"[^"\n]*"|'[^'\n]*'|[^\s,;&]+)""",
     r"""(?i)(--[\w-]{0,40}(?:key|token|secret|password)(?:["'], ["']| ))[^\s"']+""",
     r"(hooks\.slack\.com/|/webhooks?/)\S+",
     r"(://[^\s?]{1,300}\?)\S+",
