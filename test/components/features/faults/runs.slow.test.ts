@@ -2,6 +2,7 @@
 
 import { type ActivatePresent } from "../../../../components/host/spec";
 import { RATING_SCAN, WRONG_FILE } from "../../../../components/ringrift/faults";
+import { LOOP_NAME, RINGRIFT_SERVICES } from "../../../../components/ringrift/loop";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 
 const [SOUND, FAULTY] = ["a".repeat(40), "b".repeat(40)];
@@ -20,7 +21,7 @@ beforeEach(() => {
   });
 });
 
-const LOOP = { command: "python scripts/master_loop.py", hosts: "leader" };
+const LOOP = RINGRIFT_SERVICES[LOOP_NAME];
 
 /** @param commit null for a stack without `p2p:source` */
 async function run(commit: string | null, settings: object = {}, leader = "h1", isPreview = false) {
