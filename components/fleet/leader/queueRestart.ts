@@ -33,11 +33,12 @@ export function planQueueRestart(tasks: readonly Task[], start: RunStart): Queue
     return { tasks, unknown: {}, asking: [] };
   // Without an earlier run, nothing shows which hosts are new.
   const isFirst = Object.keys(previous.hosts).length === 0;
+  // A host that comes from another shard has had a number already.
+  const isNew = (name: string): boolean =>
+    !Object.hasOwn(previous.hosts, name) && !Object.hasOwn(previous.numbers, name);
   const unknown = unknownHosts({
     names: [...plan.hosts.keys()].filter((name) => name !== leader.name),
-    added: [...shardPlan.hosts.keys()].filter(
-      (name) => !isFirst && !Object.hasOwn(previous.hosts, name),
-    ),
+    added: isFirst ? [] : [...shardPlan.hosts.keys()].filter(isNew),
     remembered: previous.leader?.unknownHosts ?? {},
     facts: leader.facts,
   });

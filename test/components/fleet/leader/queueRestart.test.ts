@@ -32,11 +32,12 @@ const running = task("new", IN_ORDER, { facts: daemon("new") });
 
 interface Stack {
   readonly before?: readonly string[];
+  readonly numbers?: Record<string, number>;
   readonly unknownHosts?: UnknownHosts;
   readonly config?: object;
 }
 
-function plan(tasks: Task[], { before = ["hub"], unknownHosts, config }: Stack = {}) {
+function plan(tasks: Task[], { before = ["hub"], numbers = {}, unknownHosts, config }: Stack = {}) {
   const hosts = new Map([
     ["hub", {}],
     ["new", {}],
@@ -47,6 +48,7 @@ function plan(tasks: Task[], { before = ["hub"], unknownHosts, config }: Stack =
     shardPlan: { hosts },
     previous: {
       hosts: Object.fromEntries(before.map((one) => [one, {}])),
+      numbers,
       leader: { unknownHosts },
     },
     now: "n",
@@ -55,6 +57,15 @@ function plan(tasks: Task[], { before = ["hub"], unknownHosts, config }: Stack =
 const BOTH = { before: ["hub", "new"] };
 
 describe("the leader's restart for new hosts", () => {
+  it("is not planned for a host that moves here from another shard", () => {
+    const tasks = [leader(), running];
+    expect(plan(tasks, { numbers: { hub: 1, new: 2 } })).toEqual({
+      tasks,
+      unknown: {},
+      asking: [],
+    });
+  });
+
   it.each<[string, Task[], Stack]>([
     ["a host that this run adds", [leader(), starting], {}],
     [
