@@ -100,6 +100,6 @@ export function holdForVanished(task: Task, { vanished = [], plan }: RunStart): 
 }
 
 export function vanishedNotices({ vanished = [] }: RunStart): Notice[] {
-  const reason = `the inventory file may have been cut short, so these hosts keep their access without an entry: ${hostList(vanished, SHOWN_HOSTS)}`;
+  const reason = `the inventory file may have been cut short, so each of these hosts keeps its certificate, device and tunnel: ${hostList(vanished, SHOWN_HOSTS)}`;
   return vanished.length === 0 ? [] : [notice(HOSTS_VANISHED, reason)];
 }
