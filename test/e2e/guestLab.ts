@@ -47,6 +47,8 @@ export class GuestLab {
     const path = this.fleet.get(["hosts", FIRST, "ringrift_path"]);
     this.fleet.edit(["hosts", FIRST, "p2p_enabled"], false);
     this.fleet.edit(["p2p_discovery", "methods"], ["tailscale", "cloudflare"]);
+    // The only voter has no spare vote with which it could restart for an adopted host.
+    this.fleet.configure("p2p:onboarding", "manual");
     const own = this.fleet.config<object>("p2p:tailnet");
     const each = <T>(keyOf: (provider: string) => string, value: T) =>
       Object.fromEntries(providers.map((provider) => [keyOf(provider), value]));
