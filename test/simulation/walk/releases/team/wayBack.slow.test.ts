@@ -121,7 +121,7 @@ describe("after a deploy of commit 2", () => {
     const first = await rollBack();
     withoutSsh.clear();
     withoutSsh.add("h2");
-    const retry = await run(`${printed(first, "and then try again")} --yes --write`);
+    const retry = await run(`${printed(first, "once the login works again")} --yes --write`);
     expect([retry.code, pinned()]).toEqual([1, 2]);
   });
 
@@ -222,7 +222,7 @@ describe("after a deploy of commit 2", () => {
     await deploy();
     fleet.hosts.withoutSsh.clear();
     const stale = [
-      `${printed(ended, "and then try again")} --yes --write`,
+      `${printed(ended, "once the login works again")} --yes --write`,
       printed(ended, "To roll back the leader h1"),
     ];
     for (const line of stale) {
