@@ -29,7 +29,7 @@ import { pruneCommand } from "./prune/command";
 import { repairCommand } from "./repair/command";
 import { restartCommand } from "./restart/command";
 import { rollbackCommand } from "./rollback/command";
-import { type RunDeploy } from "./rollback/ending";
+import { type StartDeploy } from "./rollback/ending";
 import { secretsCommand } from "./secrets/command";
 import { notes } from "./shared/options/helpText";
 import { withOverrideOptions } from "./shared/options/overrideOptions";
@@ -58,7 +58,7 @@ const REMOVE_HOST =
 const EDITS = new Map(Object.entries({ add: ADD_HOST, remove: REMOVE_HOST, retire: REMOVE_HOST }));
 
 /** A rollback ends with a deploy where hosts lack the earlier release. Commands do not import each other. */
-const runDeploy: RunDeploy = async (commit, options) =>
+const runDeploy: StartDeploy = async (commit, options) =>
   (await import("./deploy/run")).deployWithResult(commit, options);
 
 /** Builds the command. The help lists each subcommand under the group above it. */

@@ -26,7 +26,7 @@ import {
   updateOthers,
 } from "../shared/mac/installSteps";
 import { restartMac, rollBackMac } from "../shared/mac/rollback";
-import { type Login, NO_LOGIN, sendFolder } from "../shared/mac/sendFolder";
+import { type MacLogin, NO_LOGIN, sendFolder } from "../shared/mac/sendFolder";
 import { releaseOn, surveyAll } from "../shared/mac/turn";
 import { NOT_UNLOCKED, unlock } from "../shared/mac/unlock";
 import { type ForOptions } from "../shared/options/forOption";
@@ -279,7 +279,7 @@ async function operate(name: string, options: InstallOptions): Promise<Ending | 
   });
 }
 
-function withRoot(host: Login, work: (asRoot: Connector) => Promise<Ending>): Promise<Ending> {
+function withRoot(host: MacLogin, work: (asRoot: Connector) => Promise<Ending>): Promise<Ending> {
   return withSsh(async (connector) => {
     const asRoot = await unlock(connector, host);
     if (typeof asRoot !== "string") return work(asRoot);

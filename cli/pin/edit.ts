@@ -3,7 +3,7 @@
 import { MACHINE_TYPES, type ProgramName, PROGRAMS } from "../../components/host/pinnedPrograms";
 import { type Pin } from "../shared/programPins/pins";
 import { PinError } from "../shared/programPins/site";
-import { type Change, ownSetting, writeSetting } from "../shared/stack/editSetting";
+import { type SettingEdit, ownSetting, writeSetting } from "../shared/stack/editSetting";
 
 /**
  * Returns the text with the program's pin.
@@ -15,7 +15,7 @@ export function writePin(text: string, name: ProgramName, { version, sha256 }: P
   const edited = writeSetting(text, feature, [
     ...(name === "nats" ? relayChanges(value) : []),
     [[...below, "version"], version],
-    ...MACHINE_TYPES.flatMap((machine): Change[] => {
+    ...MACHINE_TYPES.flatMap((machine): SettingEdit[] => {
       const sum = sha256[machine];
       return sum === undefined ? [] : [[[...below, "sha256", machine], sum]];
     }),
@@ -28,7 +28,7 @@ export function writePin(text: string, name: ProgramName, { version, sha256 }: P
 }
 
 /** `p2p:relay` may be `open`, `on` or `off`, which the mapping in its place has to say too. */
-function relayChanges(value: unknown): Change[] {
+function relayChanges(value: unknown): SettingEdit[] {
   if (value === undefined || value === null) return [[["kind"], "nats"]];
   if (value === "open") return [[["open"], true]];
   return ["off", "false", false].includes(value as string) ? [[["enabled"], false]] : [];

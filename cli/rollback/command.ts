@@ -16,9 +16,9 @@ import {
 } from "../shared/restarts/hostOptions";
 import { type RollbackOptions } from "../shared/restarts/options";
 import { UsageError } from "../shared/terminal/usageError";
-import { type RunDeploy } from "./ending";
+import { type StartDeploy } from "./ending";
 
-export function rollbackCommand(runDeploy: RunDeploy): Command {
+export function rollbackCommand(runDeploy: StartDeploy): Command {
   return withCommonOptions(new Command("rollback"))
     .description(
       "Take the last deploy back, or return hosts to their previous release: code, packages and settings.",

@@ -42,7 +42,7 @@ import { offerPin } from "./offerPin";
 import { adviceOnSettings } from "./pinAdvice";
 
 /** Deploys a commit to the hosts of a limit, as `fleet deploy` does. */
-export type RunDeploy = (
+export type StartDeploy = (
   commit: string,
   options: Pick<RollbackOptions, "stack" | "limit" | "yes"> & {
     readonly isConfirmed?: boolean;
@@ -62,7 +62,7 @@ export interface Ended {
   readonly hosts: readonly Reached[];
   /** What the operator should know, and can do nothing about now. */
   readonly notes: readonly string[];
-  readonly runDeploy: RunDeploy;
+  readonly runDeploy: StartDeploy;
 }
 
 const FINISH = "To finish the rollback on";
@@ -230,7 +230,7 @@ async function runFor(
   commit: string,
   after: Aftermath,
   { stack, yes, deploy: isAsked }: RollbackOptions,
-  runDeploy: RunDeploy,
+  runDeploy: StartDeploy,
 ): Promise<readonly NextStep[]> {
   const approval = isAsked && (yes ? { yes } : { isConfirmed: true });
   const options = { stack, limit: names.join(), keepsSettings: true, ...approval };

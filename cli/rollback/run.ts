@@ -34,7 +34,7 @@ import {
   type RollbackStep,
 } from "../shared/restarts/rollbackSteps";
 import { afterSwitches, describeStop, stopRun, switchingHosts, WAY_BACK } from "./duringRun";
-import { endRollback, type RunDeploy } from "./ending";
+import { endRollback, type StartDeploy } from "./ending";
 import { refuseIfUnclear, remarksOnRepeat } from "./refusals";
 import { RollbackSwitches, unseenSwitches } from "./switches";
 
@@ -45,7 +45,7 @@ const ABOUT_FOR =
 export async function rollback(
   patterns: readonly string[],
   options: RollbackOptions,
-  runDeploy: RunDeploy,
+  runDeploy: StartDeploy,
 ): Promise<void> {
   const asCommit = (word: string) =>
     `to go back to a commit: ${commandLine({ stack: options.stack }, "deploy", word)}`;

@@ -1,10 +1,10 @@
 /** Gives `fleet status` the same next steps that `fleet why` names. Pure. */
 
-import { successorOf } from "../../../components/fleet/conditions/hostStep";
 import { look } from "../../../components/fleet/conditions/step";
 import { type CommandName } from "../../../components/fleet/next/commandLine";
 import { type NextStep } from "../../../components/fleet/next/nextStep";
 import { limitFor } from "../../../components/fleet/report/retry";
+import { successorOf } from "../../../components/fleet/voters/successor";
 import { type HostPlan } from "../../../hosts/plan/types";
 import { type FleetCode } from "../health/code";
 import { type Topic } from "../health/concern";

@@ -7,14 +7,14 @@ import { clean } from "../../../components/shared/untrusted";
 import { type Target } from "../remote/target";
 import { tell } from "../restarts/results";
 
-export type Login = Pick<Target, "name" | "connection">;
+export type MacLogin = Pick<Target, "name" | "connection">;
 
 export const NO_LOGIN = 255;
 
 /** Runs the installer, prints what it has said, and returns the exit code of `fleet install`. */
 export async function sendFolder(
   asRoot: Connector,
-  { name, connection }: Login,
+  { name, connection }: MacLogin,
   folder: NodeFolder,
   flags: readonly string[],
 ): Promise<number> {

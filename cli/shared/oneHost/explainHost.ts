@@ -1,7 +1,7 @@
 /** Probes what `fleet why` needs, and prints the explanation. */
 
-import { successorOf } from "../../../components/fleet/conditions/hostStep";
 import { isAlive, isSeenAlive } from "../../../components/fleet/voters/quorum";
+import { successorOf } from "../../../components/fleet/voters/successor";
 import { dependsOnAllHosts } from "../../../components/fleet/work/problems";
 import { formatFinding, quote } from "../../../hosts/finding";
 import { type Inventory, loadInventory } from "../../../hosts/inventory";

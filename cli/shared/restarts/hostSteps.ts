@@ -2,7 +2,7 @@
 
 import { counted } from "../../../components/fleet/common/amounts";
 import { factsIn } from "../../../components/fleet/conditions/commandDecision";
-import { hostStep, successorOf } from "../../../components/fleet/conditions/hostStep";
+import { hostStep } from "../../../components/fleet/conditions/hostStep";
 import {
   look,
   change,
@@ -13,6 +13,7 @@ import {
 import { commandLine, type CommandScope } from "../../../components/fleet/next/commandLine";
 import { type NextStep } from "../../../components/fleet/next/nextStep";
 import { leads } from "../../../components/fleet/voters/leadership";
+import { successorOf } from "../../../components/fleet/voters/successor";
 import { groupBy } from "../../../components/shared/groupBy";
 import { hostList } from "../../../components/shared/hostList";
 import { type HostSelection, type Probes } from "./hostSelection";

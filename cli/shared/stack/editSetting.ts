@@ -7,7 +7,7 @@ import { isRecord, normalizeKey } from "../../../components/shared/pulumiFiles/p
 import { withValue } from "../fileEdits/change";
 import { setPath } from "../fileEdits/setPath";
 
-export type Change = readonly [path: readonly string[], value: string | boolean];
+export type SettingEdit = readonly [path: readonly string[], value: string | boolean];
 
 /** Parses a text and resolves every alias. Returns undefined if the text is no YAML. */
 function valuesOf(text: string): unknown {
@@ -31,7 +31,7 @@ export function ownSetting(text: string, name: string): { key: string; value: un
 export function writeSetting(
   text: string,
   name: string,
-  inside: readonly Change[],
+  inside: readonly SettingEdit[],
 ): string | undefined {
   const { key, value } = ownSetting(text, name);
   // `pulumi config set` without `--path` stores a mapping as a JSON string, which has to keep its other keys.
@@ -47,7 +47,7 @@ export function writeSetting(
   return edited;
 }
 
-function changesOfJson(json: unknown, inside: readonly Change[]): Change[] {
+function changesOfJson(json: unknown, inside: readonly SettingEdit[]): SettingEdit[] {
   const edited = inside.reduce<unknown>((all, [path, value]) => withValue(all, path, value), json);
   return isDeepStrictEqual(edited, json) ? [] : [[[], JSON.stringify(edited)]];
 }

@@ -4,12 +4,9 @@
  * Example: a container at Vast does not answer, so every screen says to run `fleet sync vast`.
  */
 
-import { type HostPlan } from "../../../hosts/plan/types";
 import { findProvider } from "../../../hosts/providers";
-import { type Facts } from "../../host/facts";
 import { type ProbeResult } from "../../host/probe/types";
 import { type NextStep, type Action } from "../next/nextStep";
-import { isAlive, isSeenAlive } from "../voters/quorum";
 import { type HostFault } from "./outcome";
 import { look, change, byHand, type StepSubject, type Successor } from "./step";
 
@@ -91,25 +88,6 @@ export function hostStep(fault: HostFault, subject: HostSubject): NextStep {
     case "crashed":
       return look(`read why the daemon on ${first} has exited`, command("logs", first));
   }
-}
-
-/** Returns a live voter that can lead in place of the planned leader. The standby comes first. */
-export function successorOf(
-  hosts: ReadonlyMap<string, HostPlan>,
-  facts: ReadonlyMap<string, Facts | undefined>,
-): Successor | undefined {
-  const able = [...hosts.values()].flatMap((host) => {
-    const { name } = host;
-    if (host.action !== "deploy" || !host.voter || host.coordinator || host.relay) return [];
-    const own = facts.get(name);
-    const hasCopy = own
-      ? !!own.transfers.copies?.standby
-      : [...facts.values()].some((found) => found?.paths?.watched[name]?.standby);
-    return (own ? isAlive(name, own) : host.selfManaged && isSeenAlive(name, facts))
-      ? { name, hasCopy }
-      : [];
-  });
-  return able.find(({ hasCopy }) => hasCopy) ?? able[0];
 }
 
 /** Returns the alternative that replaces a lost leader, with what that costs. */

@@ -4,7 +4,7 @@ from agent import state
 from agent.journal import Failed, warn
 from agent.paths import BASE, LOG_DIR, MARK, STATE
 from agent.system import modes
-from agent.system.shell import account
+from agent.system.accounts import account
 from forwarder import atomic
 
 # Ends the name of a backup that is a hard link.

@@ -2,6 +2,7 @@
 import os, pwd
 from agent.journal import Failed, say
 from agent.system import causes
+from agent.system.accounts import account as account
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # No questions from package managers, and no restarts by needrestart, which often runs after them.
@@ -16,13 +17,6 @@ def environment(**more):
             env[name] = os.environ[name]
     env.update(more)
     return env
-
-
-def account(name):
-    try:
-        return pwd.getpwnam(name)
-    except KeyError:
-        raise Failed("user %s does not exist here" % name)
 
 
 def with_group(call: "typing.Callable[[str, int], typing.Any]", entry: pwd.struct_passwd) -> "typing.Any":
