@@ -16,9 +16,9 @@ const NO_VALUE = /^(|on|off|yes|no|true|false|none|null|~|<.*>|\$\{.*\}|withheld
 const VARIABLE = /^\$[A-Z_][A-Z\d_]*$/;
 const NUMBER = /^\d{1,5}(\.\d+)?$/;
 /** Base64 may begin with a slash too, so a path has two parts or more, and none that looks random. */
-const FILE = /^(~|\.\.?|file:\/*|\/[\w.@-]+)(\/[\w.@ -]*)+$/;
+const FILE = /^(~|\.\.?|file:\/{0,2}|\/[\w.@-]+)(\/[\w.@ -]*)+$/;
 /** Matches long words of letters and digits, such as keys have. */
-const RANDOM = /(?=\w*\d)(?=\w*[a-z])\w{24,}/i;
+const RANDOM = /\b(?=\w*\d)(?=\w*[a-z])\w{24,}/i;
 
 /** Matches the beginning of a private key, a Tailscale key or an access key of AWS. */
 export const SECRET_VALUE =
@@ -28,9 +28,9 @@ const SECRET_TEXTS: readonly RegExp[] = [
   /\b(gh[pousr]_|github_pat_|glpat-|xox[abp]-|hf_)[\w-]{20}/,
   /hooks\.slack\.com|\/webhooks\//i,
   // This is a login whose password has a space or a slash.
-  /https?:\/\/[^/]*@|:\/\/[^/]*:(?!\d+\/).*@/is,
+  /https?:\/\/[^/]{0,256}@|:\/\/[^/:]{0,128}:(?!\d+\/).{0,256}@/is,
   // This is an option, a variable of a command, or a part of an address's query.
-  /((token|secret|password|api[_-]?key|[?&](key|sig))=|--[\w-]*(token|secret|password) )["']?[^\s"'$(/~-]\S{3}/i,
+  /((token|secret|password|api[_-]?key|[?&](key|sig))=|--[\w-]{0,40}(token|secret|password) )["']?[^\s"'$(/~-]\S{3}/i,
 ];
 const PROXY_LOGIN = /^[^\s:@/]+:\S+@/;
 
@@ -81,7 +81,8 @@ export const shownValue = (name: string, value: string): string =>
 /** Matches the variables in a unit or a supervisord program. Ours have none, so a person has put them there. */
 const VARIABLES = /^(\W*(?:environment|SetCredential)\s*=\s*["']?\w+)[=:]/i;
 /** Matches each name that is followed by a value, also an option. */
-const ASSIGNMENT = /(--[\w-]+(?=\s)|[\w-]+(?=["']?\s*[=:]))(?=["']?\s*[=:]?\s*["']?([^"']*))/g;
+const ASSIGNMENT =
+  /(?<![\w-])(--[\w-]+(?=\s)|[\w-]+(?=["']?\s*[=:]))(?=["']?\s*[=:]?\s*["']?([^"']*))/g;
 const PUBLIC_KEY = /\b(ssh-(ed25519|rsa)|ecdsa-sha2-\w+) AAAA[\w+/=]+/g;
 
 /** Returns a file's line without what may be a secret. Of `NAME="secret"`, the name stays. */

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 
-from agent.logs import redaction
 from agent.system import git_token
 from agent.system.shell import last_words
 
@@ -82,6 +81,8 @@ def error_of(lines: list[str]) -> str:
 
 def explain(output: str) -> str:
     """Returns pip's error, with the package that it was working on and the line that says why."""
+    from agent.logs import redaction
+
     lines = [line.strip() for line in redaction.redact(output).splitlines() if line.strip()]
     if refusal := git_token.explain("\n".join(lines), "replace that of the requirement"):
         return refusal

@@ -11,7 +11,6 @@ import os
 from agent import state
 from agent.facts import gpu
 from agent.journal import Held
-from agent.logs import redaction
 from agent.paths import NEXT_VENV, STATE, VENV
 from agent.python import cuda_links, distributions, runtime
 from agent.release import daemon_env, release
@@ -115,6 +114,8 @@ class Torch:
         if MARK not in output:
             return f"its import ended with {code}: {shell.last_words(output)}"[:200]
         answer = json.loads(output.rpartition(MARK)[2].splitlines()[0])
+        from agent.logs import redaction
+
         return " ".join(redaction.redact(answer).split())[:200] if answer else None
 
     def recorded(self, driver: str) -> dict[str, Any] | None:

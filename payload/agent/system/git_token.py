@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import re
 
-from agent.logs import redaction
-
 # GitHub and GitLab answer an expired, a revoked and a mistyped token alike, with HTTP 401.
 REFUSED = (
     r"(?im)^ *(fatal: Authentication failed.*|fatal: .*returned error: 401.*"
@@ -23,5 +21,7 @@ def refusal_in(output: str) -> str | None:
 
 def explain(output: str, remedy: str) -> str | None:
     """Describes a refused token. git's own words come last, because screens shorten long errors."""
+    from agent.logs import redaction
+
     refusal = redaction.redact(refusal_in(output) or "") or None
     return refusal and f"the git token has expired, was revoked or is wrong; {remedy} ({refusal})"
