@@ -11,6 +11,7 @@ import { type Facts } from "../../../components/host/facts";
 import { isCommitId } from "../../../components/host/facts/deploys";
 import { hostList } from "../../../components/shared/hostList";
 import { pinStateOf } from "../health/code";
+import { lacksSpace } from "../health/hostNeeds";
 import { type ReleaseMove } from "../restarts/rollbackPlan";
 import { stepInRollback } from "../restarts/rollbackSteps";
 
@@ -74,8 +75,18 @@ export function updateOthers(
   const others = hosts.filter((name) => !failed.includes(name));
   if (others.length === 0) return looks;
   const [names, command] = [hostList(others, SHOWN_HOSTS), commandLine(scope, "up")];
-  if (commit === null || pinned === undefined || pinned === commit)
-    return [change(`To update ${names}${endedTrials(deploys, pinned)}`, command, "code"), ...looks];
+  if (commit === null || pinned === undefined || pinned === commit) {
+    const update = `update ${names}${endedTrials(deploys, pinned)}`;
+    const full = others.filter((name) =>
+      deploys.hostReports.hosts.get(name)?.storage?.some(lacksSpace),
+    );
+    const afterFreeing = `Free disk space on ${hostList(full, SHOWN_HOSTS)}, and then ${update}`;
+    const step =
+      full.length > 0
+        ? byHand(afterFreeing, command, "code")
+        : change(`To ${update}`, command, "code");
+    return [step, ...looks];
+  }
   // With another pin, a run would take the Mac's commit back everywhere.
   const advice = `This checkout pins ${shortCommit(pinned)}, and not ${shortCommit(commit)}. Pull, and then update ${names}`;
   return [byHand(advice, command, "code"), ...looks];

@@ -182,6 +182,7 @@ const UPS: readonly SimulatedScenario[] = [
       world.rest("w3");
       world.rest("w1");
       world.fleet.hosts.faults.set("w1", "full disk");
+      world.suffer({ on: ["w1"], facts: () => ({ storage: [{ mount: "/", cause: "full" }] }) });
       return pinned(world, "good");
     },
     cause: /No space left/,

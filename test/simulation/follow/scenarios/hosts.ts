@@ -44,7 +44,8 @@ export const FULL_DISK: SimulatedScenario = {
       }),
     });
   },
-  cause: /disk.* full/,
+  // The healthy fleet's status notes that the leader's disk is half full.
+  cause: /disk (?!50 %)[^.;]*full/,
   byHand: mended(FREES_SPACE, "w1"),
   untrue: /raise \S+THRESHOLD/i,
   isQuick: true,
