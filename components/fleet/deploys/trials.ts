@@ -9,6 +9,7 @@ import { type Deploy } from "../../host/facts/deploys";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { type Deploys } from "./deploys";
+import { currentVerdicts } from "./verdicts";
 
 const SHOWN_HOSTS = 3;
 
@@ -60,6 +61,12 @@ export function endedTrials(
 /** Returns whether the voters have the last deploy, and a later run has left another commit ready there. */
 export function hasWaitingCommit(deploys: Deploys): boolean {
   const { fleet, hostReports } = deploys;
+  const all = [...hostReports.hosts];
+  const [newest] = currentVerdicts(all.flatMap(([, { release }]) => release.verdicts ?? []));
+  // A rejected commit stays prepared on the voters. Only a later run prepares its canary again.
+  const canaries = all.filter(([name]) => newest?.hosts?.includes(name));
+  if (newest?.state === "rejected" && canaries.some(([, { prepared }]) => !prepared?.hasCommit))
+    return false;
   const deployed = fleet.lastOfVoters?.to.commit ?? null;
   return hostReports
     .agreed(({ prepared }, name) => [
