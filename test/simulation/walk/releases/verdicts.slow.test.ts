@@ -74,10 +74,11 @@ describe("a fleet", () => {
     await fleet.deploy();
     fleet.commit("good");
     const failure = { step: "service export", error: "it has exited", check: "services" };
-    const w1 = fleet.hosts.host("w1") as unknown as { soak(): unknown };
-    const soak = jest.spyOn(w1, "soak").mockReturnValue(failure);
+    const w1 = fleet.hosts.host("w1") as unknown as { start(spec: unknown): unknown };
+    const start = w1.start.bind(w1);
+    const failing = jest.spyOn(w1, "start").mockImplementation((spec) => start(spec) ?? failure);
     expect([await canaries(), await canaries(), lacking()]).toEqual([["w1"], ["w1"], fleet.names]);
-    soak.mockRestore();
+    failing.mockRestore();
     expect([await canaries(), lacking()]).toEqual([["w1"], []]);
   });
 
