@@ -264,10 +264,7 @@ describe("tagging", () => {
     await deployed();
     fromEarlierVersion();
     const run = await tailnet.up();
-    expect([tailnet.device("h2").hostname, codes(run)]).toEqual([
-      "box-h2",
-      ["tailnet-cut-off", "tailnet-login"],
-    ]);
+    expect([tailnet.device("h2").hostname, codes(run)]).toEqual(["box-h2", ["tailnet-cut-off"]]);
     const overridden = await recapOf(stack, "preview", { P2P_ALLOW_CUT_OFF: "true" });
     expect(losses(overridden)).toEqual(["box-h2.example.ts.net becomes h2.example.ts.net"]);
   });
@@ -300,6 +297,7 @@ describe("tagging under a policy that admits only tags", () => {
   });
 
   it("is held for the sake of old daemons", async () => {
+    Object.assign(stack.settings, NO_FORWARDERS);
     const own = stack.hosts.moreFacts;
     withOldDaemons(stack);
     const old = stack.hosts.moreFacts;
@@ -405,8 +403,10 @@ describe("a new policy", () => {
 
   it("keeps the daemons' port while a training defers the forwarders", async () => {
     tailnet.manage({ tagHosts: "h2,h3,c4" });
+    stack.settings["paths"] = { enabled: false };
     await tailnet.up();
     const { policy } = tailnet;
+    delete stack.settings["paths"];
     stack.hosts.faults.set("h3", "training");
     expect((await deployed(null)).recap.light).toBe("yellow");
     expect([tailnet.policy, stack.hosts.started]).toEqual([policy, []]);
