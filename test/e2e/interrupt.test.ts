@@ -25,13 +25,24 @@ afterEach(() => jest.restoreAllMocks());
 const WAITS = "waiting for Pulumi to finish its open requests and save the state; a second Ctrl-C";
 
 /** Presses Ctrl-C while the hosts do not answer this call, and returns what the command has printed by its end. */
-async function interrupt(call: "probe" | "runPhase", hasTerminal: boolean, ...words: string[]) {
-  const hanging = jest.spyOn(stack.simulated, call).mockReturnValue(new Promise<never>(() => {}));
+async function interrupt(call: "probe" | "activate", hasTerminal: boolean, ...words: string[]) {
+  const hosts = stack.simulated;
+  const runPhase = hosts.runPhase.bind(hosts);
+  const hanging = jest.fn(() => new Promise<never>(() => {}));
+  // A run sends other phases before its first step, and those are answered.
+  const spy =
+    call === "probe"
+      ? jest.spyOn(hosts, "probe").mockImplementation(hanging)
+      : jest
+          .spyOn(hosts, "runPhase")
+          .mockImplementation((connection, phase, stdin) =>
+            phase === call ? hanging() : runPhase(connection, phase, stdin),
+          );
   const command = stack.startCommand(hasTerminal, ...words, "--stack", "lab");
   await eventually(() => hanging.mock.calls[0]);
   command.pressCtrlC();
   expect(await command.code).not.toBe(0);
-  hanging.mockRestore();
+  spy.mockRestore();
   return command.said();
 }
 
@@ -41,7 +52,7 @@ describe.each([
 ])("Ctrl-C %s", (_, hasTerminal) => {
   it("ends up within its step, which names the host and the command that does the rest", async () => {
     stack.simulated.faults.set("g1", "stopped");
-    const said = await interrupt("runPhase", hasTerminal, "up", "--yes", "--skip-preview");
+    const said = await interrupt("activate", hasTerminal, "up", "--yes", "--skip-preview");
     expect(said).toMatch(hasTerminal ? /press \^C again/ : WAITS);
     expect(said).toContain("the run was interrupted; a command that has begun");
     expect(said).not.toContain("EOF");
