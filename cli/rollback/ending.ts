@@ -62,6 +62,8 @@ export interface Ended {
   readonly hosts: readonly Reached[];
   /** What the operator should know, and can do nothing about now. */
   readonly notes: readonly string[];
+  /** True if the command only finishes an earlier rollback. */
+  readonly isRetry: boolean;
   readonly runDeploy: StartDeploy;
 }
 
@@ -72,7 +74,7 @@ export async function endRollback(
   given: OperationReport,
   options: RollbackOptions,
 ): Promise<void> {
-  const { selection, plan, notes } = ended;
+  const { selection, plan, notes, isRetry } = ended;
   const { settings } = selection;
   const results = given.confirmed ? given.hosts.map(heldIfMissed) : given.hosts;
   const report = { ...given, hosts: results.map((one) => withMove(one, plan.steps)) };
@@ -84,7 +86,6 @@ export async function endRollback(
 
   // A rollback that is only finished on some hosts leaves a later pin alone.
   const pinned = settings.source?.commit ?? "";
-  const isRetry = plan.isRepeated && (options.for !== undefined || settings.limit.length > 0);
   const keepsPin = isRetry && pinned !== "" && pinStateOf(pinned, plan.deploys) === "new";
   const target = isFinal && !keepsPin ? commitToPin(ended, moves, report.confirmed) : undefined;
   const written = target === undefined ? undefined : await offerPin(selection, target, options);

@@ -81,8 +81,11 @@ export async function rollback(
   );
   const explainsFor = plan.rollback && report.confirmed && isUnfinished && !options.json;
   const notes = [...unseenSwitches(selection, plan, unusable), ...(explainsFor ? [ABOUT_FOR] : [])];
+  // Stopping a run records the rollback, so only the first plan knows whether it is a repeat.
+  const isRetry =
+    shown.plan.isRepeated && (options.for !== undefined || selection.settings.limit.length > 0);
   await endRollback(
-    { selection, probes: work.probes, plan, hosts, notes, runDeploy },
+    { selection, probes: work.probes, plan, hosts, notes, isRetry, runDeploy },
     report,
     options,
   );
