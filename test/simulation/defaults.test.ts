@@ -76,6 +76,18 @@ describe("a new host", () => {
     expect([(await stack.up()).recap.light, started()]).toEqual(["green", ["h1", "w5"]]);
   });
 
+  it("is installed in a yellow run if the quorum cannot spare the leader", async () => {
+    await install();
+    stack.hosts.faults.set("h3", "off");
+    stack.edit("w5", {});
+    const { said, recap } = await stack.up();
+    expect([recap.light, started()]).toEqual(["yellow", ["w5"]]);
+    expect(said).toContain("the leader h1 gives no training to w5");
+    stack.hosts.faults.delete("h3");
+    await stack.up();
+    expect(started()).toContain("h1");
+  });
+
   it.each([{ onboarding: "manual" }, NO_FORWARDERS])("is named as idle with %j", async (given) => {
     await install(given);
     stack.edit("w5", {});

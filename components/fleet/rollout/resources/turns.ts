@@ -241,9 +241,10 @@ export class Turns {
     const wait = { host: host.name, wave: WAVES[wave], what: "a spare vote" };
     const why = (await runProgress.during(wait, this.whyNoQuorum(host))) ?? this.stopped;
     if (why !== undefined) this.drainEnds.delete(host.name);
-    return why === undefined
-      ? undefined
-      : hold(why === this.stopped ? ROLLOUT_STOPPED : VOTE_NEEDED, why);
+    if (why === undefined) return undefined;
+    if (why === this.stopped) return hold(ROLLOUT_STOPPED, why);
+    // A leader that only has to learn of new hosts lacks no change, so that adding a host does not fail.
+    return host.task.restartsFor ? hold(VOTE_NEEDED, why, "deferred") : hold(VOTE_NEEDED, why);
   }
 
   /** Returns whether this turn stops a voter that is alive, and so has to check the quorum first. */

@@ -74,8 +74,8 @@ describe("a leader that restarts only for a new host", () => {
     expect(dialled()).toEqual(others);
   });
 
-  it("is held without a spare vote", async () => {
-    expect(await run({ live: ["a", "b"] })).toMatchObject({ cause: "held" });
+  it("is deferred without a spare vote", async () => {
+    expect(await run({ live: ["a", "b"] })).toMatchObject({ cause: "deferred" });
     expect(dialled()).toEqual(others);
   });
 });
