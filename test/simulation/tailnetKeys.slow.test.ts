@@ -82,17 +82,20 @@ describe("a new generation", () => {
   });
 
   it("revokes all start keys once, also while the policy is held", async () => {
-    tailnet.policy = tailnet.policy.replace(
-      '"grants": [',
-      '$&{"src":["*"],"dst":["*"],"ip":["22"]},',
-    );
+    const { policy } = tailnet;
+    tailnet.policy = policy.replace('"grants": [', '$&{"src":["*"],"dst":["*"],"ip":["22"]},');
     selfProvisioning.generation = 4;
     expect((await tailnet.stack.preview()).said).toContain("the new generation revokes");
     expect(deleteKey).not.toHaveBeenCalled();
     const run = await tailnet.up();
     expect(run.recap.conditions?.map(({ code }) => code)).toContain("tailnet-policy-held");
-    expect([keysOf(run), keysOf(await tailnet.up())]).toEqual([[`${old[1]}-2`], [`${old[1]}-2`]]);
-    expect(deleteKey.mock.calls.flat()).toEqual(old.map((name) => `${name}-id`));
+    const revoked = old.map((name) => `${name}-id`);
+    // Under this policy a rental would reach people's SSH, so no key replaces them yet.
+    expect([keysOf(run), deleteKey.mock.calls.flat()]).toEqual([[], revoked]);
+    tailnet.policy = policy;
+    // The held run has deleted the old key's resource, so its name is free again.
+    expect(keysOf(await tailnet.up())).toEqual([old[1]]);
+    expect(deleteKey.mock.calls.flat()).toEqual(revoked);
   });
 
   it("revokes them when self-provisioning is turned off in the same run", async () => {
