@@ -42,7 +42,8 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
     expect(plan).toMatch(/an evaluation runs here[^]*w1, w2: .*switches by itself/);
     expect([fleet.hosts.calls, plan.includes("these jobs end")]).toEqual([[], false]);
     await fleet.deploy();
-    expect(fleet.hosts.calls.slice(0, 2)).toEqual(["w1 pending", "w2 pending"]);
+    // A voter reads the commit first, because one that changes no daemon drains nobody.
+    expect(fleet.hosts.calls.slice(0, 3)).toEqual(["h1 fetch", "w1 pending", "w2 pending"]);
     fleet.wait(300);
     expect({ drained: fleet.drained, lacking: lacking() }).toEqual({
       drained: ["w1", "w2"],
