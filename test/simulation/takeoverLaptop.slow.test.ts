@@ -59,7 +59,8 @@ it("names a laptop's daemon in the preview, and waits with the forwarders until 
 
 it("cuts it off when asked, and names it for as long as it is heard, but no guest", async () => {
   await stack.up();
-  stack.settings = FORWARDERS;
+  // Otherwise, the new worker below would ask for a restart of the only voter.
+  stack.settings = { ...FORWARDERS, onboarding: "manual" };
   const { said } = await stack.up({ P2P_ALLOW_CUT_OFF: "true" });
   expect(said).toContain("complete, except for the old daemon of laptop.");
   listEverywhere("laptop");
