@@ -41,8 +41,10 @@ export function afterSwitch(facts: Facts, now: string): Facts {
     },
     source: source && { ...source, commit: commit ?? source.commit },
     history: [entry, ...history],
-    // The probe has looked for obstacles to another way back, and the switch replaces a pending one.
+    // The probe has looked for obstacles to another way back. The switch replaces a pending one, and uses up what was
+    // prepared.
     obstacles: [],
     pendingSwitch: null,
+    prepared: null,
   };
 }
