@@ -58,10 +58,15 @@ it.each([
   ["70", '"70"', 's: 70 → "70"'],
   ["{a: 1}", "{a: 1, b: null}", "s.b: (not set) → null"],
   ["2025-01-01", "2025-01-02", 's: "2025-01-01T00:00:00.000Z" → "2025-01-02T00:00:00.000Z"'],
-  ["[{webhook: one}]", "[{webhook: two}]", "s[0].webhook: (hidden) → (hidden)"],
+  ["[{a: 1}]", "[{a: 2, webhook: two}]", "s[0].a: 1 → 2"],
 ])("shows a section that goes from %s to %s", async (old, now, line) => {
   const text = await diff({ top: `s: ${old}` }, { top: `s: ${now}` });
   expect(text.split("of the inventory:\n  ")[1]?.split("\nNot listed")[0]).toBe(line);
+});
+
+it("plans nothing for another value of a secret, which reaches no host", async () => {
+  const text = await diff({ top: "s: [{webhook: one}]" }, { top: "s: [{webhook: two}]" });
+  expect(text).toMatch(/^Plan: no changes/);
 });
 
 const off = (status: string): Entry => ({ status, p2p_enabled: false });
