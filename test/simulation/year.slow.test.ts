@@ -41,6 +41,8 @@ beforeEach(async () => {
   world = new World(isSoak ? ["tailnet"] : ["tailnet", "tunnels"]);
   await world.start();
   world.turnServicesOn(world.addFleet("prod", "h1"));
+  // The only voter restarts for each week's rentals.
+  world.prod.settings["allowQuorumLoss"] = true;
   for (const name of SERVERS) world.addHost(world.prod, name, { provider: "hetzner" });
 });
 afterEach(() => {

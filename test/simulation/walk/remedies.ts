@@ -1,4 +1,4 @@
-/** Does what a run that is not green asks of its operator. Overrides that accept a loss are never used. */
+/** Does what a run that is not green asks of its operator. It accepts no loss but a lone voter's restart. */
 
 import { type Result } from "./commands";
 import { type Fleet } from "./world";
@@ -35,6 +35,11 @@ export function applyRemedies(fleet: Fleet, { lines, outputs }: Result): Record<
   // "Restore the missing entries, with status: retired for each host that is to leave."
   for (const [host, { vanished }] of Object.entries(outputs?.hosts ?? {}))
     if (vanished) fleet.edit(host, { ssh_host: outputs?.sshHosts?.[host], status: "retired" });
+
+  // The leader restarts for a new host, and a lone voter cannot do so without losing the quorum.
+  const codes = conditions.map(({ code }) => code);
+  const mustRestart = codes.includes("queue-refuses") && codes.includes("vote-needed");
+  if (mustRestart && fleet.voters.length === 1) return { P2P_ALLOW_QUORUM_LOSS: "true" };
 
   // "Remove it from this inventory, or take it with --claim-hosts." Machines only move from prod to staging.
   if (fleet.name === "staging") return /claim.hosts/i.test(text) ? { P2P_CLAIM_HOSTS: "true" } : {};
