@@ -35,9 +35,10 @@ describeUnless(whyNoCloudflared())("tunnels in an account that is in use", () =>
 
   it("get another name by the remedy that a preview prints", async () => {
     await objects.make(RECORDS, { name: name("g1"), type: "A", content: "192.0.2.7", ttl: 1 });
-    stack.hosts["g1"] = {
-      p2p_url: /p2p_url: (\S+)/.exec(words(await must(stack, "preview")))?.[1],
-    };
+    // One of two workers is held, which is red, and so fails the preview.
+    const { code, stdout } = await stack.pulumi("preview");
+    expect(code).not.toBe(0);
+    stack.hosts["g1"] = { p2p_url: /p2p_url: (\S+)/.exec(words(stdout))?.[1] };
     stack.settings["accessDuration"] = "48h";
     // The answer that creates a service token has no expiry, so the run has to ask for it.
     expect(words(await stack.mustUp())).toContain("set p2p:cloudflare.accessGeneration to 2");
