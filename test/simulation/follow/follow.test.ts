@@ -55,7 +55,7 @@ it("finds advice that is useless or does harm", async () => {
     expect(await findingsOf("Ship it", "up --skip-checks")).toContain("lifts a check");
     expect(await findingsOf("End it", "exec w1 -- kill -9 9")).toContain("training on w1 is ended");
     const byHand = { asked: /Free/, remedy: jest.fn() };
-    expect(await findingsOf("Free space", "ssh w1", { cause: /disk/, byHand })).toContain(
+    expect(await findingsOf("Free space", "ssh w1", { cause: /No space/, byHand })).toContain(
       "no screen names",
     );
     expect(byHand.remedy).not.toHaveBeenCalled();
