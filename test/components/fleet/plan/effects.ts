@@ -58,8 +58,10 @@ export function effectsSince(before: ReturnType<typeof snapshot>, stack: Simulat
         effects.push(["Restarts", name, `service ${shown}`]);
     }
   }
+  // Without forwarders nobody checks certificates, and the same ones are valid when the forwarders return.
+  const areChecked = Object.values(after[0]!.nodes).some(({ fingerprint }) => fingerprint);
   for (const [name, { fingerprint }] of Object.entries(before[0]!.nodes))
-    if (fingerprint && after[0]!.nodes[name]?.fingerprint !== fingerprint)
+    if (areChecked && fingerprint && after[0]!.nodes[name]?.fingerprint !== fingerprint)
       lose(name, "certificate is revoked");
   return effects;
 }
