@@ -121,7 +121,7 @@ def prepare(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any]:
 
     with open(AGENT_LOG, "a", encoding="utf-8") as log, contextlib.redirect_stdout(log):
         run = journal.Run("prepare", folder.node)
-        main.guard(run, prepare_locked, {})
+        main.guard(run, prepare_locked, folder.prepare)
     return dict(journal.brief(run.verdict(), journal.MOST_OF_VERDICT))
 
 

@@ -298,6 +298,20 @@ shell.become(nobody)"""
             with self.assertRaisesRegex(InstallError, "was rolled back"):
                 steps.install(self.folder, end_jobs=False, only_checks=True)
 
+    def test_a_failed_step_on_a_mac_quotes_no_token_of_an_address(self):
+        self.folder.prepare["addressTokens"] = ["saffron-bridge"]
+        pip = self.program("pip", "echo ERROR: no https://index.test/saffron-bridge/numpy/; exit 1")
+
+        def build(run, *_):
+            run.step("new venv", shell.must, [str(pip)])
+
+        stubs = {"written_by": mock.Mock(), "launchd": mock.Mock(prepare=build)}
+        on_mac = mock.patch.multiple(steps, AGENT_LOG=self.place / "log", **stubs)
+        with on_mac, mock.patch.object(state, "lock", return_value=os.devnull):
+            verdict = steps.prepare(self.folder, {})
+        self.assertIn("ERROR: no https://index.test/", verdict["error"])
+        self.assertNotIn("saffron", json.dumps(verdict))
+
 
 SERVING = {"servedAgeSeconds": 1, "lastAgeSeconds": 1, "failedInARow": 0}
 REFUSING = {"servedAgeSeconds": 500, "lastAgeSeconds": 1, "failedInARow": 9}
