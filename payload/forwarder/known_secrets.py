@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import re
-from typing import Iterable, Iterator
+from typing import Iterable, Iterator, Mapping
 from urllib.parse import quote, quote_plus, unquote
 
 MASK = "[secret]"
@@ -24,6 +25,17 @@ FIELD = (
     r"""(?i)(?:key|token|secret|pass(?:word|phrase)?)["']? ?[:=] ?"""
     r"""("(?:[^"\\\n]|\\.)*"|[^\s,;&]+)"""
 )
+# Matches the names of variables that suggest a secret. It has the words of hosts/secrets.ts.
+SECRET_NAME = r"(?i)auth|credential|key|pass|secret|token|webhook|dsn|(?<![a-z])pwd?$"
+
+
+def in_variables(variables: Mapping[str, str]) -> Iterator[str]:
+    """Yields the secrets among plain variables. Switches and the paths of files are none."""
+    for name, value in variables.items():
+        yield from re.findall(PASSWORD, value)
+        is_path = value.startswith("/") and os.path.exists(value)
+        if re.search(SECRET_NAME, name) and value.lower() not in ("true", "false") and not is_path:
+            yield value
 
 
 def url_parts(secret: str) -> set[str]:

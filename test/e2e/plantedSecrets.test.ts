@@ -107,7 +107,8 @@ END`,
   it("are masked in the errors of a job and a service", async () => {
     await askOn("h1", `ask("127.0.0.1", "/work/add", {"work_type": "tournament", "config": {}})`);
     // The job is claimed and reported through the worker's forwarder, as its daemon would do it.
-    const error = `the job got ${PLANTED.everywhere} ${PLANTED.ofWorker} ${PLANTED.clusterToken}`;
+    const { everywhere, ofWorker, inventoryVariable, clusterToken } = PLANTED;
+    const error = `the job got ${everywhere} ${ofWorker} ${inventoryVariable} ${clusterToken}`;
     await askOn(
       "h4",
       `leader = ask("127.0.0.1", "/status?no_cache=true")["peers"]["h1"]["host"]
@@ -118,7 +119,7 @@ ask(leader, "/work/fail", {"work_id": job["work_id"], "error": "${error}"})`,
     expect(await hasMetric("p2p_team_service_error_info", "the service got")).toBe(true);
     expect(await hasMetric("p2p_queue_last_error_info", "the job got")).toBe(true);
     const json = await show("status", "--json");
-    expect(json).toContain(`the job got ${MASKS}`);
+    expect(json).toContain(`the job got ${MASKS} [secret]`);
     expect(json).toContain(`the service got ${MASKS}`);
   });
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 import re
 from typing import Any, Iterator, Mapping
 
@@ -19,7 +18,6 @@ from agent.system import files
 from forwarder import known_secrets
 from forwarder.known_secrets import BLANK
 
-SECRET_NAMES = (*daemon_env.SECRET_WORDS, "WEBHOOK", "DSN")
 # These patterns find secrets by their shape. Group 1 is kept, and the rest of the match is masked.
 PATTERNS = (
     journal.LOGIN,
@@ -37,16 +35,10 @@ PATTERNS = (
 
 
 def secret_variables(release: Mapping[str, Any]) -> list[str]:
-    """Returns the values of a release's plain variables whose names suggest a secret."""
+    """Returns the secrets among a release's plain variables, and those of `.env.local`."""
     launch = release["launch"]
     variables = daemon_env.with_env_file(launch["environment"], launch["workingDirectory"])
-    return [
-        value
-        for name, value in variables.items()
-        if any(word in name.upper() for word in SECRET_NAMES)
-        and value.lower() not in daemon_env.FLAGS
-        and not (value.startswith("/") and os.path.exists(value))
-    ]
+    return list(known_secrets.in_variables(variables))
 
 
 def secrets_in_files(release: Mapping[str, Any]) -> Iterator[str]:

@@ -62,7 +62,7 @@ class Results:
         lines = exchange.request.lines(DROPPED_HEADERS)
         target, node, result = exchange.request.target, self._fleet.settings.node, None
         if target == FAIL:
-            body[:] = without_secrets(bytes(body))
+            body[:] = without_secrets(bytes(body), self._fleet.settings.release_file)
         else:
             result = read_report(bytes(body), node, self._queue.credentials(lines))
         if result is not None:

@@ -100,12 +100,26 @@ class Records(OnHost):
 class ReportedFailure(OnHost):
     def sent(self, body):
         with mock.patch.object(failures, "SECRET_ENV", paths.SECRET_ENV):
-            return failures.without_secrets(body)
+            return failures.without_secrets(body, paths.CURRENT + "/release.json")
 
     def test_leaves_the_worker_without_its_secrets(self):
         body = json.dumps({"work_id": COMMIT, "error": f"no {SECRET} in {COMMIT}"}).encode()
         expected = {"work_id": COMMIT, "error": f"no [secret] in {COMMIT}"}
         self.assertEqual(json.loads(self.sent(body)), expected)
+
+    def test_has_no_secret_of_the_plain_variables_here_or_in_a_quote(self):
+        secrets = {"BOARD_TOKEN": "cobalt-heron", "DB_PWD": "pewter-canyon", "MAIL_PW": "amber"}
+        plain = {"BOARD": "hexagon", "REQUIRE_AUTH": "true", "PWD": "/usr"}
+        variables = {**secrets, **plain, "DB_URL": "postgres://me:velvet-anchor@db/games"}
+        launch = {"environment": variables, "workingDirectory": "/nowhere"}
+        self.write(paths.CURRENT + "/release.json", json.dumps({"launch": launch}))
+        error = " ".join([*secrets.values(), "velvet-anchor", *plain.values()])
+        expected = "[secret] [secret] [secret] [secret] hexagon true /usr"
+        with self.subTest("forwarder"):
+            sent = self.sent(json.dumps({"error": error}).encode())
+            self.assertEqual(json.loads(sent), {"error": expected})
+        with self.subTest("agent"):
+            self.assertEqual(job_error.shorten(error), expected)
 
     def test_is_otherwise_unchanged(self):
         for body in (
