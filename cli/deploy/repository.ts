@@ -1,8 +1,10 @@
 /** Asks the daemon's repository for a commit, and for what lies between it and those that run. */
 
+import { tokensIn, withoutTokens } from "../../components/host/urlCredentials";
 import { Clone, FULL_ID, type GitRunner } from "../../components/shared/gitClone";
 import { singleLine } from "../../components/shared/untrusted";
 import { encodeLogin, maskLogins, splitLogins } from "../../hosts/logins";
+import { type RepositoryAddress } from "../shared/stack/sourcePin";
 import { foreground } from "../shared/terminal/foreground";
 import { UsageError } from "../shared/terminal/usageError";
 import { causeIn, isRefusal, refusedToken } from "./gitToken";
@@ -24,12 +26,11 @@ export type Compare = (commit: string) => Promise<Between | null>;
 
 /**
  * Finds the commit that a ref names, and keeps a clone for comparisons while `work` runs.
- * @param address may have a login
  * @param ref undefined means the head of the main branch
  * @throws UsageError
  */
 export async function withTarget<T>(
-  address: string,
+  { address, isEncrypted }: RepositoryAddress,
   ref: string | undefined,
   work: (target: TargetCommit, compare: Compare) => Promise<T>,
 ): Promise<T> {
@@ -54,6 +55,12 @@ export async function withTarget<T>(
     throw new UsageError(
       `cannot read ${clone.url}: ${failure}`,
       "give the commit's full ID of 40 digits, which works even if the repository cannot be reached",
+    );
+  } catch (error) {
+    if (!isEncrypted || !(error instanceof UsageError)) throw error;
+    throw new UsageError(
+      withoutTokens(error.message, tokensIn(text, logins.length > 0)),
+      error.hint,
     );
   } finally {
     clone.remove();

@@ -76,18 +76,22 @@ export function addressTokens(
     requirements: requirements && "list" in requirements ? requirements.list.join(" ") : null,
   };
   const tokens = Object.entries(texts).flatMap(([name, text]) => {
-    if (!text || !isEncrypted(name)) return [];
     const hasLogin = logins.some(({ setting }) => setting.startsWith(name));
-    return [...text.matchAll(ADDRESS)].flatMap(([, target = ""]) => {
-      // In a requirement, a revision or a hash may follow.
-      const path = target.replace(/\/*([@#].*)?$/, "");
-      const parts = path.split(/\/|[?&][^=&]*=|[?&]/);
-      if (hasLogin) return parts.filter((part) => IS_LIKE_TOKEN.test(part));
-      const whole = parts.length > 2 ? [path.slice(1)] : [];
-      return [...whole, ...parts].filter((part) => MAY_BE_TOKEN.test(part));
-    });
+    return text && isEncrypted(name) ? tokensIn(text, hasLogin) : [];
   });
   return [...new Set(tokens)].sort((a, b) => b.length - a.length);
+}
+
+/** Returns those parts for the addresses in one encrypted text. */
+export function tokensIn(text: string, hasLogin: boolean): string[] {
+  return [...text.matchAll(ADDRESS)].flatMap(([, target = ""]) => {
+    // In a requirement, a revision or a hash may follow.
+    const path = target.replace(/\/*([@#].*)?$/, "");
+    const parts = path.split(/\/|[?&][^=&]*=|[?&]/);
+    if (hasLogin) return parts.filter((part) => IS_LIKE_TOKEN.test(part));
+    const whole = parts.length > 2 ? [path.slice(1)] : [];
+    return [...whole, ...parts].filter((part) => MAY_BE_TOKEN.test(part));
+  });
 }
 
 /** Replaces the tokens with `****` in the addresses of a text. Elsewhere the same letters may be a name or a path. */

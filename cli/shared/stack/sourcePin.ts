@@ -60,14 +60,24 @@ export function writeCommit(pin: SourcePin, commit: string): void {
   if (commit !== pin.commit) replaceFile(pin.file, pin.text, withCommit(pin, commit));
 }
 
-/** Returns the repository's address with its login, for which the passphrase may be needed. @throws UsageError */
-export async function repositoryOf(stack: string): Promise<string> {
+export interface RepositoryAddress {
+  /** It may have a login. */
+  readonly address: string;
+  /** Its path may have a token then. */
+  readonly isEncrypted: boolean;
+}
+
+/** Returns the repository's address, for which the passphrase may be needed. @throws UsageError */
+export async function repositoryOf(stack: string): Promise<RepositoryAddress> {
   const addressIn = (source = ""): string =>
     String((Object(parseJson(source)) as { repository?: unknown }).repository);
   const open = addressIn(requireEnvironment(stack).values.get("source"));
-  if (open !== "[secret]") return open;
+  if (open !== "[secret]") return { address: open, isEncrypted: false };
   try {
-    return addressIn(readStackConfig(stack, true).get("p2p:source"));
+    return {
+      address: addressIn(readStackConfig(stack, true).get("p2p:source")),
+      isEncrypted: true,
+    };
   } catch (error) {
     if (await askIfLocked((error as Error).message)) return repositoryOf(stack);
     throw error;

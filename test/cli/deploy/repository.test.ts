@@ -23,8 +23,13 @@ repository.git("branch", "-D", "fork");
 repository.git("tag", "-a", "-m", "a release", "v1", second);
 repository.git("config", "uploadpack.allowFilter", "true");
 const line = (commit: string, subject: string) => `${commit.slice(0, 7)} ${subject}`;
-const findTarget = (address: string, ref: string | undefined, running: string) =>
-  withTarget(address, ref, async (target, compare) => ({
+const findTarget = (
+  address: string,
+  ref: string | undefined,
+  running: string,
+  isEncrypted = false,
+) =>
+  withTarget({ address, isEncrypted }, ref, async (target, compare) => ({
     ...target,
     between: await compare(running),
   }));
@@ -161,6 +166,13 @@ describe("a server that refuses", () => {
     `http://${login}@127.0.0.1:${(server.address() as AddressInfo).port}/r`;
   beforeAll(() => once(server.listen(0, "127.0.0.1"), "listening"));
   afterAll(() => void server.close());
+
+  it("is named without the token in the path of an encrypted address", async () => {
+    answer = [502, ""];
+    const found = findTarget(`${address()}/saffron-amber-orchard/code.git`, "main", first, true);
+    await expect(found).rejects.toThrow(/cannot read http:\S+\/r\/\*{4}\/code\.git: .*502/);
+    await expect(found).rejects.not.toThrow("orchard");
+  });
 
   it.each([
     [401, "Invalid username or token.", true],
