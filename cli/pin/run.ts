@@ -19,7 +19,7 @@ import {
   withCompanions,
 } from "../shared/programPins/pins";
 import { PinError } from "../shared/programPins/site";
-import { mirrorSites, PinSource, vendorSites } from "../shared/programPins/source";
+import { PinSource, vendorSites } from "../shared/programPins/source";
 import { printJson } from "../shared/terminal/terminal";
 import { UsageError } from "../shared/terminal/usageError";
 import { writePin } from "./edit";
@@ -67,7 +67,7 @@ export async function runPin(words: readonly string[], options: PinOptions): Pro
   const text = readFileSync(file, "utf8");
   if (!options.check) for (const { name } of requests) refuseForeign(stack, text, name);
   const mirror = mirrorOf(stack, options.mirror);
-  const source = new PinSource(mirror ? mirrorSites(mirror) : vendorSites(process.env), tell);
+  const source = new PinSource(mirror ?? vendorSites(process.env), tell);
 
   const lookups = requests.map(async (request) => {
     const old = currentPin(settings, request.name);

@@ -7,6 +7,7 @@ import { type ProgramName, programPinnedBy, PROGRAMS } from "../../components/ho
 import { parseJson } from "../../components/shared/json";
 import { configText, isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { type SettingTexts } from "../shared/programPins/pins";
+import { mirrorSites, type Sites } from "../shared/programPins/source";
 import { stackForInventory } from "../shared/stack/choice";
 import { readStackConfig } from "../shared/stack/config";
 import { ownSetting } from "../shared/stack/editSetting";
@@ -51,11 +52,11 @@ export function openStack(named: string | undefined): PinStack {
  * Returns the mirror to ask, or undefined for the vendors.
  * @throws UsageError if it is no URL, or encrypted and Pulumi cannot decrypt it
  */
-export function mirrorOf(stack: PinStack, given: string | undefined): string | undefined {
+export function mirrorOf(stack: PinStack, given: string | undefined): Sites | undefined {
   const set = given ?? (stack.settings.get("mirror") || undefined);
   if (set === undefined) return undefined;
   const url = set === ENCRYPTED ? readStackConfig(stack.name, true).get("p2p:mirror") : set;
-  if (url !== undefined && /^https?:\/\/./.test(url)) return url;
+  if (url !== undefined && /^https?:\/\/./.test(url)) return mirrorSites(url, set === ENCRYPTED);
   throw new UsageError(`${given === undefined ? "p2p:mirror" : "--mirror"}: expected an HTTP URL`);
 }
 

@@ -91,6 +91,22 @@ describe("a mirror that proxies GitHub", () => {
   });
 });
 
+it("sends the token in an encrypted mirror's path, and prints it in no error", async () => {
+  const server = createServer(({ url = "" }, response) =>
+    response.writeHead(url.startsWith("/saffron-amber-orchard/") ? 500 : 400).end(),
+  );
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const root = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const mirror = source(mirrorSites(`${root}/saffron-amber-orchard/`, true));
+  try {
+    await expect(mirror.checksums("nats", "2.12.2")).rejects.toThrow(
+      /^http:\/\/[\d.:]+\/\*{4}\/nats-io\S+ answers 500/,
+    );
+  } finally {
+    server.close().closeAllConnections();
+  }
+});
+
 it("pins at a bucket, which answers 403 for every file that it lacks", async () => {
   const bucket = createServer(({ url = "" }, response) =>
     response.writeHead(url.endsWith("v2.12.2-linux-amd64.tar.gz") ? 200 : 403).end("archive"),

@@ -1,5 +1,6 @@
 /** Sends requests to a vendor's site or a mirror. */
 
+import { tokensIn, withoutTokens } from "../../../components/host/urlCredentials";
 import { sendRequest } from "../../../components/shared/http";
 import { encodeLogin, splitLogins } from "../../../hosts/logins";
 
@@ -11,15 +12,20 @@ export class PinError extends Error {
 const DEADLINE_MS = 20_000;
 
 export class Site {
-  /** The site's address without its login. */
+  /** The site's address for messages, without its secrets. */
   readonly url: string;
+  readonly #url: string;
   readonly #authorization: string | undefined;
 
-  /** Takes the login out of `url`, if it has one. Otherwise `token` is sent. */
-  constructor(url: string, token?: string) {
+  /**
+   * Takes the login out of `url`, if it has one. Otherwise `token` is sent.
+   * @param isEncrypted true if `url` is an encrypted setting, whose path may have a token
+   */
+  constructor(url: string, token?: string, isEncrypted = false) {
     const { text, logins } = splitLogins(encodeLogin(url));
     const [login] = logins;
-    this.url = text.replace(/\/+$/, "");
+    this.#url = text.replace(/\/+$/, "");
+    this.url = withoutTokens(this.#url, isEncrypted ? tokensIn(text, login !== undefined) : []);
     this.#authorization = login
       ? `Basic ${Buffer.from(`${login.user}:${login.password}`).toString("base64")}`
       : token && `Bearer ${token}`;
@@ -34,7 +40,7 @@ export class Site {
     const authorization = this.#authorization;
     const headers = { accept, ...(authorization ? { authorization } : {}) };
     try {
-      return await sendRequest(`${this.url}/${path}`, { headers, deadline });
+      return await sendRequest(`${this.#url}/${path}`, { headers, deadline });
     } catch (error) {
       const { name, message, cause } = error as Error & { cause?: Error & { code?: string } };
       const why =

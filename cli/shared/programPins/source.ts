@@ -36,8 +36,8 @@ export function vendorSites(environment: NodeJS.ProcessEnv): Sites {
   };
 }
 
-export function mirrorSites(url: string): Sites {
-  const site = new Site(url);
+export function mirrorSites(url: string, isEncrypted = false): Sites {
+  const site = new Site(url, undefined, isEncrypted);
   return { tailscale: site, github: site, githubApi: null };
 }
 
