@@ -54,7 +54,7 @@ export async function restart(patterns: readonly string[], options: RestartOptio
         ({
           host: host.name,
           outcome: "held",
-          detail: "it is to lead, and would now do so beside the old leader, without its data",
+          detail: "it is to lead, and only the run that finishes the move starts it as the leader",
           cause: "move-waits",
         }) as const,
     ),

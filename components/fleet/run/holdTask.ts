@@ -9,7 +9,7 @@ type Phase = "prepare" | "secrets" | "join" | "activate";
 
 const PHASES: Readonly<Record<Hold["scope"], readonly Phase[]>> = {
   host: ["prepare", "secrets", "join", "activate"],
-  // `prepare` writes `preferred_leader`, with which a daemon would lead after its next crash.
+  // `prepare` names the host as the leader, in its inventory and in its list of nodes.
   lead: ["prepare", "activate"],
   restart: ["activate"],
   join: ["join"],

@@ -93,10 +93,7 @@ export function follows(node: string, facts: Facts | undefined): string | null {
   return report && !report.leads ? report.follows : null;
 }
 
-/**
- * Returns whether the planned leader has been prepared for a move, and still follows the old one. Its inventory names it
- * by then, so a restart would make it a second leader, without the data.
- */
+/** Returns whether the planned leader has been prepared for a move, and still follows the old one. */
 export function awaitsLead(node: string, facts: Facts | undefined): boolean {
   // A forwarder watches for the absence of the leader that it was given, unless that is its own node.
   const isAssigned = facts?.paths?.error === null && !facts.paths.absence;

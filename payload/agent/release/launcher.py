@@ -1,5 +1,6 @@
 """`current/run`, which every supervisor starts. It execs the daemon that release.json describes."""
 from agent.paths import BASE, PYTHON, SECRET_ENV, SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL, VENV, VENV_RECORD
+from agent.release import preferred_leader
 from agent.release.daemon_env import ABOUT_MACHINE, SECRET_WORDS
 from agent.services import descent, job_score
 from agent.system import causes, files, mounts
@@ -42,6 +43,7 @@ if release.get('manager') in ('supervisord', 'own'):
     mark(os.getpid(), os.getpid())
 wait_for_mounts(launch['workingDirectory'])
 os.chdir(launch['workingDirectory'])
+align_preferred_leader('config/distributed_hosts.yaml', launch['environment'], %(transfers)r)
 import glob
 sources = glob.glob('scripts/p2p_orchestrator.py') + glob.glob('scripts/p2p/**/*.py', recursive=True)
 known = any(%(flag_bytes)r in open(path, 'rb').read() for path in sources)
@@ -94,12 +96,13 @@ def with_checksum(text: str) -> str:
 
 def render() -> str:
     """Returns the launcher. It contains the modules that it uses, so that a start depends on no other file of ours."""
-    sources = [module.__loader__.get_source(module.__name__).replace(FUTURE, "") for module in (descent, job_score, mounts)]
+    sources = [module.__loader__.get_source(module.__name__).replace(FUTURE, "") for module in (descent, job_score, mounts, preferred_leader)]
     return with_checksum(TEMPLATE % {
         "log_start": causes.LOG_START, "python": PYTHON, "journal": SWITCH_JOURNAL, "trial": SWITCH_TRIAL, "switch": SWITCH,
         "modules": "\n\n".join([FUTURE, *sources, ""]),
         "flag": NEWER_FLAG, "flag_bytes": NEWER_FLAG.encode(), "no_tailscale": BASE + "/no-tailscale", "registry": REGISTRY,
         "record": VENV + VENV_RECORD, "allowed": ABOUT_MACHINE, "secret": SECRET_WORDS, "bin": VENV + "/bin:", "secrets": SECRET_ENV,
+        "transfers": BASE + "/paths/transfers.json",
     })
 
 
