@@ -453,6 +453,8 @@ export interface FactsRequest {
     /** Self-managed leaders whose queue this host reads. */
     readonly queueOf?: readonly string[];
   };
+  /** Report how full the daemon says that these peers' disks are, because they cannot be probed. @default none */
+  readonly disksOf?: readonly string[];
   /** Read the daemon's log for errors that recent releases have brought. @default false */
   readonly newErrors?: boolean;
   /** The values that the daemon's copy of the inventory is to have. @default those that it has */

@@ -43,7 +43,7 @@ function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundin
     ...NOTHING_FOUND,
     node: request.node,
     error: null,
-    ...releaseFacts(host, around),
+    ...releaseFacts(host, request, around),
     ...(prepared && preparedFacts(host, request, around)),
     staleKeys: staleKeysOf(host, request),
     installedAgent: agent,
@@ -247,7 +247,7 @@ function tailnetFacts({ device }: SimulatedHost): object {
   };
 }
 
-function releaseFacts(host: SimulatedHost, around: Surroundings): object {
+function releaseFacts(host: SimulatedHost, request: FactsRequest, around: Surroundings): object {
   const { prepared, active } = host;
   if (!prepared || !active) return {};
   const sound = factsInOrder(prepared, active);
@@ -276,11 +276,16 @@ function releaseFacts(host: SimulatedHost, around: Surroundings): object {
     prepared: host.staged,
     tracksJobs: host.tracksJobs,
     ...host.pending.facts(),
-    ...daemonFacts(host, sound, around),
+    ...daemonFacts(host, sound, request, around),
   };
 }
 
-function daemonFacts(host: SimulatedHost, sound: Facts, { running, isNew }: Surroundings): object {
+function daemonFacts(
+  host: SimulatedHost,
+  sound: Facts,
+  { disksOf = [] }: FactsRequest,
+  { running, isNew }: Surroundings,
+): object {
   const { service, health, status, port } = sound;
   if (host.fault === "silent") return { service, port };
   if (!host.answers) {
@@ -292,11 +297,13 @@ function daemonFacts(host: SimulatedHost, sound: Facts, { running, isNew }: Surr
   const peers = running.filter((one) => one !== host);
   const alive = peers.map(({ name }) => name);
   const voters = host.setting("RINGRIFT_P2P_VOTERS").split(",");
-  // The agent reports every peer's disk, but the last heartbeat only of the voters and the leader.
+  // The agent lists every live peer, but the last heartbeat only of the voters and the leader.
   const watched = alive.filter((name) => voters.includes(name) || name === leader?.name);
   const heard = Object.fromEntries(watched.map((name) => [name, 1]));
   const disks = Object.fromEntries(
-    peers.map(({ name, fault }) => [name, fault === "full disk" ? 100 : 50]),
+    peers
+      .filter(({ name }) => disksOf.includes(name))
+      .map(({ name, fault }) => [name, fault === "full disk" ? 100 : 50]),
   );
   return {
     service,

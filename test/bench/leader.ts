@@ -132,8 +132,7 @@ class Trial {
     this.seen["bytes of facts"] = line.length;
     const bytes = Number(await this.on("curl -s '127.0.0.1:8770/status?no_cache=true' | wc -c"));
     this.seen["bytes of /status for each worker"] = Math.round(bytes / lab.workers.length);
-    this.seen["a probe names every worker"] =
-      !omitted && this.isAll(status?.alive) && this.isAll(Object.keys(status?.disks ?? {}));
+    this.seen["a probe names every worker"] = !omitted && this.isAll(status?.alive);
   }
 
   private async checkCommands(): Promise<void> {

@@ -42,6 +42,7 @@ export async function observeFleet(
     ...requestOf(host),
     gpus: host.gpus,
     newErrors: true,
+    disksOf: members,
     work: {
       gpus: host.gpus,
       switches: host.jobSwitches,

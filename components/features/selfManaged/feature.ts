@@ -56,7 +56,7 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         ? macPart(host, paths?.adminPort)
         : undefined,
     // This is the last feature that changes the options; it is called again if the probe revises them.
-    extend: (options) => (latest = options),
+    extend: (options) => (latest = { ...options, disksOf: hosts.map(({ name }) => name) }),
     members(seen) {
       warnings.length = 0;
       for (const host of hosts) {

@@ -68,6 +68,8 @@ export interface GoalOptions {
   readonly proxy?: (host: DeployHostPlan) => ProxyRequest | undefined;
   /** Returns who may reach a host's daemon. @default no rules of ours */
   readonly firewall?: (host: DeployHostPlan) => FirewallSpec | null;
+  /** The nodes whose disks the other hosts are asked about. @default none */
+  readonly disksOf?: readonly string[];
 }
 
 /** Returns the goals of all hosts that are deployed or leaving. Other hosts, and self-managed ones, get none. */
@@ -172,13 +174,14 @@ function renderOptionsOf(host: DeployHostPlan, machine: Machine | undefined, opt
   };
 }
 
-/** Returns what the probe asks beside the specs: about the tailnet, the GPUs and the proxy. */
+/** Returns what the probe asks beside the specs: about the tailnet, the GPUs, the proxy and other nodes' disks. */
 function hostQuestions(host: DeployHostPlan, planned: DeployHostPlan, options: GoalOptions) {
   return {
     tailnet: options.join !== undefined || host.addresses.tailscale !== null,
     ...(planned.addresses.tailscale !== null && { tailnetAddress: planned.addresses.tailscale }),
     ...(host.gpus ? { gpus: host.gpus } : {}),
     proxy: options.proxy?.(host),
+    disksOf: options.disksOf,
   };
 }
 

@@ -30,7 +30,7 @@ export const daemonStatus = z.object({
   alive: nodeNames,
   /** Seconds since it last exchanged a heartbeat with a voter, or its leader, that it believes alive. */
   heard: record(z.number().nonnegative()),
-  /** How full the disks of its live peers are, in percent. */
+  /** How full the disks of the live peers among the request's `disksOf` are, in percent. */
   disks: record(count).optional(),
   error: text(300).nullable(),
 });

@@ -122,6 +122,9 @@ def ask_daemon(facts: dict, request: dict) -> dict:
     # In this order, so that a peer seen since the start never seems older than the process.
     guarded(facts, "status", lambda: health.status_fact(request["address"], request["port"], answers=answers))
     guarded(facts, "health", lambda: health.health_fact(request["address"], request["port"], answers=answers))
+    if facts["status"]:
+        disks = facts["status"]["disks"]
+        facts["status"]["disks"] = {name: disks[name] for name in request.get("disksOf", []) if name in disks}
     return answers
 
 

@@ -57,6 +57,17 @@ class ADaemonsStatus(unittest.TestCase):
             self.assertEqual((status["nodeId"], status["error"]), ("h1", None))
             self.assertEqual((status["alive"], list(status["disks"])), (NAMES, NAMES))
 
+    def test_has_only_the_disks_that_a_probe_asks_for(self):
+        for asked, reported in ((None, {}), ([NAMES[7], "down"], {NAMES[7]: 80})):
+            found = {"port": []}
+            request = {"address": "", "port": 0, **({"disksOf": asked} if asked else {})}
+            status = status_with(0, True)
+            with mock.patch.multiple(
+                health, status_fact=mock.Mock(return_value=status), health_fact=mock.Mock()
+            ):
+                facts.ask_daemon(found, request)
+            self.assertEqual((found["status"]["alive"], found["status"]["disks"]), (NAMES, reported))
+
     def test_beyond_the_limit_is_an_error_that_names_it(self):
         for tells_length in (True, False):
             error = status_with(17_000, tells_length)["error"]
