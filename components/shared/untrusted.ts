@@ -74,9 +74,15 @@ const NAME_LENGTH = 128;
 /** Accepts the name of a node. */
 export const nodeName = text(NAME_LENGTH);
 
-/** Accepts any number of nodes' names. Only the limit on the whole output applies, so that no node is dropped. */
+const isTextList = (value: unknown): boolean =>
+  Array.isArray(value) && value.every((item) => typeof item === "string");
+
+/**
+ * Accepts any number of nodes' names. Only the limit on the whole output applies, so that no node is dropped. Every
+ * host lists all the others, and `z.array` would make several objects for each name.
+ */
 export const nodeNames = z
-  .array(z.string())
+  .custom<string[]>(isTextList, "expected a list of names")
   .transform((names) => names.map((name) => shortLine(name, NAME_LENGTH)));
 
 /** Returns the paths of the lists in `raw` of which `list` has kept only the start in `parsed`. */

@@ -4,7 +4,6 @@
  * would finish in time.
  */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import pLimit from "p-limit";
 
 /** The host that a task waits for. */
@@ -48,15 +47,21 @@ export function makeStallTolerantLimit(places: number, milliseconds: number): St
   const limit = pLimit(places);
   let late = 0;
   let slowest: number | undefined;
-  const overdue = async (host: HostSigns, signal: AbortSignal): Promise<true> => {
-    let seen = host.signs;
-    await sleep(slotTimeOf(milliseconds, late, slowest), undefined, { signal });
-    for (let extended = 0; extended < EXTENSIONS && host.signs !== seen; extended += 1) {
-      seen = host.signs;
-      await sleep(milliseconds, undefined, { signal });
-    }
-    return true;
-  };
+  /** Resolves with true as soon as the task is overdue, and with false if it ends before. */
+  const isOverdue = (done: Promise<unknown>, host: HostSigns): Promise<boolean> =>
+    new Promise((resolve) => {
+      let [seen, extended] = [host.signs, 0];
+      const check = (): void => {
+        if (host.signs === seen || extended === EXTENSIONS) return resolve(true);
+        [seen, extended] = [host.signs, extended + 1];
+        timer = setTimeout(check, milliseconds);
+      };
+      let timer = setTimeout(check, slotTimeOf(milliseconds, late, slowest));
+      void done.then(() => {
+        clearTimeout(timer);
+        resolve(false);
+      });
+    });
   return (work, host = { signs: 0 }) =>
     new Promise((resolve, reject) => {
       void limit(async () => {
@@ -67,14 +72,7 @@ export function makeStallTolerantLimit(places: number, milliseconds: number): St
           () => (slowest = Math.max(slowest ?? 0, performance.now() - begun)),
           () => undefined,
         );
-        const isOver = new AbortController();
-        const isLate = await Promise.race([
-          done.then(() => false),
-          overdue(host, isOver.signal).catch(() => false),
-        ]);
-        // Without a reason, Node makes an error with a stack, for every host.
-        isOver.abort(null);
-        if (!isLate) return;
+        if (!(await isOverdue(done, host))) return;
         late += 1;
         void done.then(() => (late -= 1));
       });
