@@ -9,7 +9,8 @@ import {
 } from "../../../components/fleet/report/stateSaves";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { findProjectFile, parseYaml } from "../../../components/shared/pulumiFiles/projectFile";
-import { loadInventory } from "../../../hosts/inventory";
+import { parseInventory } from "../../../hosts/document";
+import { isMapping } from "../../../hosts/mapping";
 import { DEFAULT_INVENTORY, readInventory } from "../inventory/inventoryFile";
 import { PROGRAM } from "../project/program";
 import { peekStackFiles } from "../stack/files";
@@ -48,7 +49,8 @@ function countHosts(root: string, stack: string | undefined): number {
     stack === undefined
       ? join(root, DEFAULT_INVENTORY)
       : loadStackContext(undefined, { stack }).file;
-  return loadInventory(readInventory(inventory), inventory).fleet?.names.length ?? 0;
+  const values = parseInventory(readInventory(inventory)).document?.root;
+  return isMapping(values) && isMapping(values["hosts"]) ? Object.keys(values["hosts"]).length : 0;
 }
 
 /** Returns whether the project file starts this package's program and nothing else. */
