@@ -6,7 +6,8 @@ import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/f
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { suggestFrom } from "../../hosts/suggestions";
 import { loadStatus, type LoadStatusOptions } from "../shared/advice/loadStatus";
-import { exitCodeOf, type FleetStatus } from "../shared/health/fleetStatus";
+import { exitCodeOf } from "../shared/health/exitCode";
+import { type FleetStatus } from "../shared/health/fleetStatus";
 import { byProvider } from "../shared/health/providers";
 import { loadSubject, runWhy, type Subject } from "../shared/oneHost/explainHost";
 import { type LimitOptions } from "../shared/options/limitOption";

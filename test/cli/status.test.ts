@@ -1,7 +1,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exitCodeOf, type HostStatus } from "../../cli/shared/health/fleetStatus";
+import { exitCodeOf } from "../../cli/shared/health/exitCode";
+import { type HostStatus } from "../../cli/shared/health/fleetStatus";
 import { byProvider } from "../../cli/shared/health/providers";
 import { withSince } from "../../cli/shared/health/since";
 import { renderPage } from "../../cli/status/page";

@@ -1,6 +1,6 @@
 /** The short form of `fleet status`, judged from hosts' facts as in the command. */
 
-import { exitCodeOf } from "../../cli/shared/health/fleetStatus";
+import { exitCodeOf } from "../../cli/shared/health/exitCode";
 import { REMEDIES } from "../../cli/shared/health/problems";
 import { type FailedCheck } from "../../components/fleet/checks/text";
 import { type Problem } from "../../components/fleet/work/types";

@@ -4,12 +4,7 @@ import { findCopy } from "../../../components/features/copies/standbyCopy";
 import { describeDrain } from "../../../components/features/drain/text";
 import { describeFailover } from "../../../components/features/failover/text";
 import { identityStatus, type IdentityStatus } from "../../../components/features/identity/status";
-import {
-  type FleetCost,
-  fleetCost,
-  type Price,
-  priceOf,
-} from "../../../components/features/monitoring/cost/cost";
+import { type FleetCost, type Price } from "../../../components/features/monitoring/cost/cost";
 import { pathsOf, type PathsStatus } from "../../../components/features/paths/health";
 import { type UnmanagedNode } from "../../../components/features/rentals/unmanaged";
 import { sightingOf, statusOf } from "../../../components/features/selfManaged/sighting";
@@ -33,7 +28,6 @@ import { type NodeStatus, stateOf, withRemarks } from "../../../components/fleet
 import { STATES } from "../../../components/fleet/report/states";
 import {
   awaitsLead,
-  isBroken,
   judgeLeadership,
   type Leadership,
 } from "../../../components/fleet/voters/leadership";
@@ -136,16 +130,6 @@ export interface FleetStatus extends FleetRound {
 
 export type HostsStatus = Omit<FleetStatus, "tunnels">;
 
-export function exitCodeOf(status: FleetStatus, isStrict = false): number {
-  const { hosts, voters, leader, tunnels, problems = [] } = status;
-  if (voters.alive < voters.quorum) return 3;
-  if (leader && isBroken(leader)) return 1;
-  if (status.lostContact?.isLeaderCutOff) return 1;
-  if (tunnels && tunnels.open.length > 0) return 1;
-  if (isStrict && problems.length > 0) return 1;
-  return hosts.every(({ state }) => state === "HEALTHY") ? 0 : 1;
-}
-
 export function withIdleCoordinators(
   status: HostsStatus,
   { plan, fleet }: Omit<Inventory, "findings">,
@@ -154,18 +138,6 @@ export function withIdleCoordinators(
   if (!plan || !fleet || !leader) return status;
   const withoutJobs = idleCoordinators(fleet, plan, leader);
   return withoutJobs.length === 0 ? status : { ...status, leader: { ...leader, withoutJobs } };
-}
-
-export function withCost(
-  status: HostsStatus,
-  { plan, fleet }: Omit<Inventory, "findings">,
-): HostsStatus {
-  if (!plan || !fleet) return status;
-  const hosts = status.hosts.map((host) => ({
-    ...host,
-    price: priceOf(fleet.hosts.get(host.host)),
-  }));
-  return { ...status, hosts, cost: fleetCost(hosts, plan, fleet) };
 }
 
 export function judgeFleet(

@@ -8,8 +8,9 @@ import { type ProbeOptions } from "../../../components/host/probe/types";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { probeProgress } from "../terminal/progress";
+import { withCost } from "./cost";
 import { type FleetObservation } from "./explain";
-import { judgeFleet, withCost, withIdleCoordinators } from "./fleetStatus";
+import { judgeFleet, withIdleCoordinators } from "./fleetStatus";
 import { type JudgeOptions } from "./round";
 
 /** This many hosts read a self-managed leader's queue, in case one cannot. */

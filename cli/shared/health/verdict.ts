@@ -8,7 +8,8 @@ import { wrap } from "../../../components/shared/columns";
 import { singleLine } from "../../../components/shared/untrusted";
 import { colour } from "../terminal/terminal";
 import { type Concern } from "./concern";
-import { exitCodeOf, type FleetStatus } from "./fleetStatus";
+import { exitCodeOf } from "./exitCode";
+import { type FleetStatus } from "./fleetStatus";
 import { commitsOf } from "./rollout";
 
 export const FULL = "--full shows all";

@@ -1,4 +1,4 @@
-import { exitCodeOf } from "../../../../cli/shared/health/fleetStatus";
+import { exitCodeOf } from "../../../../cli/shared/health/exitCode";
 import { describeLeadership } from "../../../../components/fleet/leader/leadershipText";
 import { judgeLeadership } from "../../../../components/fleet/voters/leadership";
 import { type Facts } from "../../../../components/host/facts";
