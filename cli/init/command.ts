@@ -2,7 +2,7 @@
 
 import { Command } from "commander";
 import { notes } from "../shared/options/helpText";
-import { type InitOptions } from "./run";
+import { type InitOptions } from "./options";
 
 export function initCommand(): Command {
   return new Command("init")

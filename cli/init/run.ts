@@ -5,7 +5,6 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { projectRoot } from "../../components/shared/projectRoot";
-import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { shellWord } from "../../hosts/shellWord";
 import { type ImportedHost } from "../shared/importers/importedHost";
 import { importFile } from "../shared/importers/importFile";
@@ -14,13 +13,14 @@ import { allowUnbuiltPackages } from "../shared/project/pnpm";
 import { secretsCommandLine } from "../shared/project/secretsCommand";
 import { printJson } from "../shared/terminal/terminal";
 import { UsageError } from "../shared/terminal/usageError";
-import { addNewSettings, awaitsItsStack, forClone, hasSetting } from "./clone";
+import { addNewSettings, awaitsItsStack, forClone } from "./clone";
 import { dependencyFor, type PackageLocation, projectAround, whyNotInCi } from "./dependency";
 import { identityAgentWarnings } from "./identityAgent";
-import { firstInventory, type HostChoice } from "./inventory";
-import { type NetworkOptions, networkSettings, pinPrograms } from "./network";
+import { firstInventory } from "./inventory";
+import { networkSettings, pinPrograms } from "./network";
 import { newFleet } from "./newFleet";
 import { nextCommands } from "./next";
+import { checkOptions, checkSettingOptions, type InitOptions } from "./options";
 import {
   addCommand,
   install,
@@ -39,17 +39,6 @@ import { describePreset } from "./ringrift";
 import { findSource } from "./source";
 import { writeTakeoverSettings } from "./takeover";
 import { workflowFor } from "./workflow";
-
-export interface InitOptions extends HostChoice, NetworkOptions {
-  readonly from?: string;
-  readonly repository?: string;
-  readonly commit?: string;
-  readonly stack: string;
-  readonly install: boolean;
-  readonly takeover?: boolean;
-  readonly yes?: boolean;
-  readonly json?: boolean;
-}
 
 const ROOT = projectRoot();
 const MAY_BE_RUNNING =
@@ -175,65 +164,6 @@ function foreignProgram(folder: string, main: string, written: readonly string[]
   return existsSync(file) && readFileSync(file, "utf8").includes(PACKAGE)
     ? []
     : [`${main} was there already, and does not load ${PACKAGE}. ${advice}`];
-}
-
-/**
- * Checks the options.
- * @throws UsageError also for an option whose file exists, because it would have no effect
- */
-function checkOptions(folder: string, inventoryFile: string, options: InitOptions): void {
-  const { stack, hosts, path, takeover } = options;
-  checkStackName(folder, stack);
-  const isNewProject = !existsSync(join(folder, "Pulumi.yaml"));
-  if (takeover && isNewProject && !existsSync(join(folder, inventoryFile)))
-    throw new UsageError(
-      "--takeover needs the running fleet's inventory",
-      `copy your ${inventoryFile} into the folder first`,
-    );
-  if ((hosts ?? path) !== undefined && existsSync(join(folder, inventoryFile)))
-    throw new UsageError(
-      `${inventoryFile} exists, and is not changed`,
-      "npx fleet enable HOSTS switches hosts on",
-    );
-}
-
-/**
- * Checks the options that become settings.
- * @param mayAdd is true if the file gets the settings that it lacks
- * @throws UsageError for an option that would have no effect
- */
-function checkSettingOptions(file: string, mayAdd: boolean, options: InitOptions): void {
-  if (!existsSync(file)) return;
-  const isKept = (name: string): boolean => !mayAdd || hasSetting(readFileSync(file, "utf8"), name);
-  const { repository, tailnet, zone, mirror } = options;
-  const advice = [
-    repository !== undefined && isKept("source") && "set p2p:source there",
-    tailnet && !mayAdd && "npx fleet pin tailscale turns the tailnet on",
-    zone !== undefined &&
-      isKept("cloudflare") &&
-      "set p2p:cloudflare there: docs/network/tunnels.md",
-    mirror !== undefined && isKept("mirror") && "set p2p:mirror there",
-  ].filter(Boolean);
-  if (advice.length > 0)
-    throw new UsageError(`${basename(file)} exists, and is not changed`, advice.join("; "));
-}
-
-/** @throws UsageError for a name that Pulumi would refuse in this project */
-function checkStackName(folder: string, stack: string): void {
-  const parts = stack.split("/");
-  if (parts.length > 3 || !parts.every((part) => /^(?!\.+$)[\w.-]{1,100}$/.test(part)))
-    throw new UsageError(
-      `--stack: expected letters, digits, . _ -, got ${JSON.stringify(stack)}`,
-      "a stack is NAME, ORGANIZATION/NAME or ORGANIZATION/PROJECT/NAME",
-    );
-  const file = join(folder, "Pulumi.yaml");
-  if (parts.length < 3 || !existsSync(file)) return;
-  const project = parseYaml(file, readFileSync(file, "utf8"))["name"];
-  if (parts[1] !== project)
-    throw new UsageError(
-      `--stack: the project is ${String(project)}, not ${parts[1]}`,
-      `--stack ${parts[0]}/${parts[2]}`,
-    );
 }
 
 /**
