@@ -19,9 +19,9 @@ export async function findMistakes(
   known: Omit<RunStart, "partial" | "now">,
 ): Promise<Pick<RunStart, "typos" | "vanished"> & { readonly spared: readonly string[] }> {
   const start = { ...known, partial: new PartialRun(), now: new Date().toISOString() };
-  const ofFleet = typosOfFleet(start, inputsOf(start.inventory, start.config).settings);
-  if (ofFleet.length > 0) throw new ConfigError([...ofFleet, "Nothing was changed."].join("\n"));
   const typos = typosOfHosts(start);
+  const ofFleet = typosOfFleet(start, inputsOf(start.inventory, start.config).settings, typos);
+  if (ofFleet.length > 0) throw new ConfigError([...ofFleet, "Nothing was changed."].join("\n"));
   const vanished = await findVanished(start, (names) => askDaemons(names, start));
   return { typos, vanished, spared: [...typos.keys(), ...vanished] };
 }

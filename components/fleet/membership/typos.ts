@@ -108,11 +108,15 @@ export function withoutTypos(inputs: LastInputs, start: RunStart): LastInputs {
  * Returns a sentence for each typing error that no hold can contain: it concerns the whole fleet, or a self-managed
  * node, whose folder anybody may install.
  * @param settings this run's, as the stack would store them
+ * @param ofHosts the result of `typosOfHosts`
  */
-export function typosOfFleet(known: Known, settings: PlainMapping): string[] {
+export function typosOfFleet(
+  known: Known,
+  settings: PlainMapping,
+  ofHosts: ReadonlyMap<string, readonly Finding[]>,
+): string[] {
   const last = lastInputsOf(known);
   if (!last) return [];
-  const ofHosts = typosOfHosts(known);
   const ofInventory = [
     ...typosIn([], ["p2p_discovery"], last, known),
     ...typosIn(["p2p_discovery"], ["methods"], last, known),
