@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { accessTokenOf, tunnelsFeature } from "../features/tunnels/feature";
-import { ownerOfRun } from "../fleet/membership/owner";
+import { ownerOfRun } from "../fleet/membership/hostOwner";
 import { warn } from "../fleet/resources/previewLog";
 import { textOf } from "../fleet/resources/secretText";
 import { type FleetConfig } from "../fleet/run/fleetConfig";

@@ -10,7 +10,7 @@ import {
   otherStackOn,
   ownProbes,
   withShards,
-} from "../../../components/fleet/membership/owner";
+} from "../../../components/fleet/membership/hostOwner";
 import { commandLine } from "../../../components/fleet/next/commandLine";
 import { type FleetSettings } from "../../../components/fleet/settings/fleetSettings";
 import { packAgent } from "../../../components/host/agent";

@@ -7,7 +7,8 @@
 
 import { askHosts } from "../../host/probe/askHosts";
 import { CLAIM_HOSTS, isSet } from "../common/overrides";
-import { isFirstRun, ownerOfRun, stackOn, whyNotFirstRun } from "../membership/owner";
+import { ownerOfRun, stackOn, whyNotFirstRun } from "../membership/hostOwner";
+import { isFirstRun } from "../membership/owner";
 import { ConfigError } from "../resources/config";
 import { type RunStart } from "../run/hooks";
 

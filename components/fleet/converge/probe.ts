@@ -13,7 +13,7 @@ import {
 import { CLAIM_HOSTS, isSet } from "../common/overrides";
 import { factsIn, factsOf } from "../conditions/commandDecision";
 import { findNoContact, type NoContact } from "../conditions/noContact";
-import { ownerOfRun, ownProbes } from "../membership/owner";
+import { ownerOfRun, ownProbes } from "../membership/hostOwner";
 import { runProgress } from "../resources/progress";
 import { correctedGoal, type HostGoal, type GoalOptions } from "../run/goals";
 import { type RunStart } from "../run/hooks";

@@ -19,7 +19,7 @@ import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER, API_FAILED } from "../conditio
 import { storageNotices } from "../conditions/storage";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { VOTERS_UNSAFE } from "../membership/messages";
-import { storedNames } from "../membership/owner";
+import { storedNames } from "../membership/hostOwner";
 import { inputsAfter } from "../plan/edits";
 import { missingCommitNotices } from "../plan/resources/missingCommit";
 import { findBadCommit, type CommitAttempt } from "../report/badCommit";

@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { storagePathsOf } from "../../../../hosts/storagePaths";
-import { ownerOfRun } from "../../../fleet/membership/owner";
+import { ownerOfRun } from "../../../fleet/membership/hostOwner";
 import { commandLine } from "../../../fleet/next/commandLine";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type FolderContext } from "../folder";
