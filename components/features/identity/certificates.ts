@@ -15,7 +15,7 @@ export interface Issued extends Issuer {
 
 export async function issue(request: CertificateRequest): Promise<Issued> {
   const { writeCertificate } = await import("./x509");
-  const der = await writeCertificate(request);
+  const der = writeCertificate(request);
   const lines = der.toString("base64").match(/.{1,64}/g) ?? [];
   return {
     name: request.name,

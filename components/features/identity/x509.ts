@@ -1,110 +1,121 @@
-/** Writes certificates with @peculiar/x509. The package is slow to load, so certificates.ts imports this file on first use. */
+/** Writes certificates with @peculiar/asn1-x509. The package is slow to load, so certificates.ts imports this file on first use. */
 
-import "reflect-metadata";
-import { createHash, createPublicKey, type KeyObject, webcrypto } from "node:crypto";
-import { AsnConvert } from "@peculiar/asn1-schema";
-import * as asn1 from "@peculiar/asn1-x509";
-import * as x509 from "@peculiar/x509";
-import { type CertificateRequest, type Issuer, type Usage } from "./request";
+import { createHash, type KeyObject, sign } from "node:crypto";
+import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
+import * as x509 from "@peculiar/asn1-x509";
+import { type CertificateRequest, type Usage } from "./request";
 
-const ED25519 = { name: "Ed25519" };
+const ED25519 = new x509.AlgorithmIdentifier({ algorithm: "1.3.101.112" });
+const COMMON_NAME = "2.5.4.3";
 /** Certificates do not expire (RFC 5280, 4.1.2.5): the list of nodes decides how long one counts. */
-const VALIDITY = {
+const VALIDITY = new x509.Validity({
   notBefore: new Date("2020-01-01T00:00:00Z"),
   notAfter: new Date("9999-12-31T23:59:59Z"),
-};
+});
 
-// The library serializes and parses every extension that is made, so those that certificates share are made once.
-const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
-const LEAF = [
-  new x509.BasicConstraintsExtension(false, undefined, true),
-  new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-];
-const PEER_USAGE = new x509.ExtendedKeyUsageExtension([serverAuth, clientAuth]);
-const SERVER_USAGE = new x509.ExtendedKeyUsageExtension([serverAuth]);
-
-interface Signer {
-  readonly key: Promise<webcrypto.CryptoKey>;
-  readonly identifier: x509.Extension;
+function extension(extnID: string, value: object, critical = false): x509.Extension {
+  const extnValue = new OctetString(AsnConvert.serialize(value));
+  return new x509.Extension({ extnID, critical, extnValue });
 }
 
-const signers = new WeakMap<KeyObject, Signer>();
+const constraints = (limits: Partial<x509.BasicConstraints>): x509.Extension =>
+  extension(x509.id_ce_basicConstraints, new x509.BasicConstraints(limits), true);
+const keyUsage = (flags: x509.KeyUsageFlags): x509.Extension =>
+  extension(x509.id_ce_keyUsage, new x509.KeyUsage(flags), true);
+const purposes = (...ids: string[]): x509.Extension =>
+  extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage(ids));
+
+// Every node's certificate has these extensions, so they are serialized once.
+const LEAF = [constraints({ cA: false }), keyUsage(x509.KeyUsageFlags.digitalSignature)];
+const PEER_USAGE = purposes(x509.id_kp_serverAuth, x509.id_kp_clientAuth);
+const SERVER_USAGE = purposes(x509.id_kp_serverAuth);
 
 /** @returns DER; the same request gives the same bytes, because Ed25519 signatures are deterministic */
-export async function writeCertificate(request: CertificateRequest): Promise<Buffer> {
-  const issuer: Issuer = request.issuer ?? request;
-  const signer = signerOf(issuer.key);
-  const publicKey = publicKeyOf(request.key);
-  const identifiers =
-    request.usage.kind === "pinned server"
-      ? []
-      : [new x509.SubjectKeyIdentifierExtension(keyIdentifier(publicKey)), signer.identifier];
-  const certificate = await x509.X509CertificateGenerator.create(
-    {
-      ...VALIDITY,
-      serialNumber: serialNumber(publicKey),
-      subject: nameOf(request.name),
-      issuer: nameOf(issuer.name),
-      publicKey,
-      signingKey: await signer.key,
-      signingAlgorithm: ED25519,
-      extensions: [...extensionsOf(request.usage), ...identifiers],
-    },
-    webcrypto,
-  );
-  return Buffer.from(certificate.rawData);
+export function writeCertificate(request: CertificateRequest): Buffer {
+  const { name, key, usage, issuer = request } = request;
+  const subjectPublicKeyInfo = new x509.SubjectPublicKeyInfo({
+    algorithm: ED25519,
+    subjectPublicKey: publicKeyOf(key).buffer,
+  });
+  const tbsCertificate = new x509.TBSCertificate({
+    version: x509.Version.v3,
+    serialNumber: serialNumber(subjectPublicKeyInfo),
+    signature: ED25519,
+    issuer: nameOf(issuer.name),
+    validity: VALIDITY,
+    subject: nameOf(name),
+    subjectPublicKeyInfo,
+    extensions: new x509.Extensions([
+      ...extensionsOf(usage),
+      ...(usage.kind === "pinned server" ? [] : keyIdentifiers(key, issuer.key)),
+    ]),
+  });
+  const signature = sign(null, Buffer.from(AsnConvert.serialize(tbsCertificate)), issuer.key);
+  const certificate = new x509.Certificate({
+    tbsCertificate,
+    signatureAlgorithm: ED25519,
+    signatureValue: new Uint8Array(signature).buffer,
+  });
+  return Buffer.from(AsnConvert.serialize(certificate));
 }
 
 function extensionsOf(usage: Usage): x509.Extension[] {
   if (usage.kind === "authority")
     return [
-      new x509.BasicConstraintsExtension(true, usage.pathLength, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+      constraints({ cA: true, pathLenConstraint: usage.pathLength }),
+      keyUsage(x509.KeyUsageFlags.keyCertSign),
       ...(usage.permittedDomain === undefined ? [] : [nameConstraint(usage.permittedDomain)]),
     ];
+  const names = new x509.SubjectAlternativeName([new x509.GeneralName({ dNSName: usage.dnsName })]);
   return [
     ...LEAF,
     usage.kind === "peer" ? PEER_USAGE : SERVER_USAGE,
-    new x509.SubjectAlternativeNameExtension([{ type: "dns", value: usage.dnsName }]),
+    extension(x509.id_ce_subjectAltName, names),
   ];
 }
 
 function nameConstraint(domain: string): x509.Extension {
-  const subtree = new asn1.GeneralSubtree({ base: new asn1.GeneralName({ dNSName: domain }) });
-  const constraints = new asn1.NameConstraints({
-    permittedSubtrees: new asn1.GeneralSubtrees([subtree]),
-  });
-  return new x509.Extension(asn1.id_ce_nameConstraints, true, AsnConvert.serialize(constraints));
+  const subtree = new x509.GeneralSubtree({ base: new x509.GeneralName({ dNSName: domain }) });
+  const permittedSubtrees = new x509.GeneralSubtrees([subtree]);
+  return extension(
+    x509.id_ce_nameConstraints,
+    new x509.NameConstraints({ permittedSubtrees }),
+    true,
+  );
 }
 
-function nameOf(commonName: string): x509.Name {
-  return new x509.Name([{ CN: [{ utf8String: commonName }] }]);
+function keyIdentifiers(subject: KeyObject, issuer: KeyObject): x509.Extension[] {
+  const keyIdentifier = new x509.KeyIdentifier(identifierOf(issuer));
+  return [
+    extension(
+      x509.id_ce_subjectKeyIdentifier,
+      new x509.SubjectKeyIdentifier(identifierOf(subject)),
+    ),
+    extension(
+      x509.id_ce_authorityKeyIdentifier,
+      new x509.AuthorityKeyIdentifier({ keyIdentifier }),
+    ),
+  ];
 }
 
-function publicKeyOf(key: KeyObject): Buffer {
-  return createPublicKey(key).export({ type: "spki", format: "der" });
+function nameOf(utf8String: string): x509.Name {
+  const value = new x509.AttributeValue({ utf8String });
+  const attribute = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value });
+  return new x509.Name([new x509.RelativeDistinguishedName([attribute])]);
 }
+
+const publicKeyOf = (key: KeyObject): Uint8Array<ArrayBuffer> =>
+  new Uint8Array(Buffer.from(key.export({ format: "jwk" }).x ?? "", "base64url"));
+
+const digestOf = (bytes: Uint8Array, length: number): Uint8Array<ArrayBuffer> =>
+  new Uint8Array(createHash("sha256").update(bytes).digest().subarray(0, length));
 
 /** Returns the first 160 bits of the SHA-256 of the key's 32 bytes (RFC 7093). */
-function keyIdentifier(publicKey: Buffer): string {
-  return createHash("sha256").update(publicKey.subarray(-32)).digest("hex").slice(0, 40);
-}
+const identifierOf = (key: KeyObject): ArrayBuffer => digestOf(publicKeyOf(key), 20).buffer;
 
-function serialNumber(publicKey: Buffer): string {
-  const serial = createHash("sha256").update(publicKey).digest().subarray(0, 16);
+function serialNumber(key: x509.SubjectPublicKeyInfo): ArrayBuffer {
+  const serial = digestOf(new Uint8Array(AsnConvert.serialize(key)), 16);
   // Positive, and without a leading zero byte.
   serial[0] = ((serial[0] ?? 0) & 0x3f) | 0x40;
-  return serial.toString("hex");
-}
-
-function signerOf(key: KeyObject): Signer {
-  const known = signers.get(key);
-  if (known) return known;
-  const der = key.export({ type: "pkcs8", format: "der" });
-  const signer = {
-    key: webcrypto.subtle.importKey("pkcs8", der, ED25519, false, ["sign"]),
-    identifier: new x509.AuthorityKeyIdentifierExtension(keyIdentifier(publicKeyOf(key))),
-  };
-  signers.set(key, signer);
-  return signer;
+  return serial.buffer;
 }
