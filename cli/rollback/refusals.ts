@@ -8,7 +8,7 @@
 import { change } from "../../components/fleet/conditions/step";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { switchOfRun } from "../../components/fleet/deploys/switchUnderWay";
-import { hasWaitingCommit } from "../../components/fleet/deploys/trials";
+import { laterCommit } from "../../components/fleet/deploys/trials";
 import {
   deploysOfWorkers,
   isRollbackWithoutVoters,
@@ -28,6 +28,7 @@ import { type RollbackPlan } from "../shared/restarts/rollbackSteps";
 import { tableWidth } from "../shared/terminal/terminal";
 import { UsageError } from "../shared/terminal/usageError";
 import { afterSwitches } from "./duringRun";
+import { mayPinRejectedCode } from "./lastRun";
 
 const RUN_GOES_ON =
   "A run that is under way goes on. To stop it, press Ctrl-C in its terminal, or cancel its CI job.";
@@ -53,11 +54,13 @@ export function refuseIfUnclear(
   if (!pin || lastKnown?.action === "rollback" || !isCommitId(commit)) return;
   // A checkout that has not pulled still pins the good deploy, but the voters know of the merge.
   const isBehind = wasDeployed(deploys, pin);
-  if (isBehind && !(lastKnown === deploys.fleet.lastOfVoters && hasWaitingCommit(deploys))) return;
+  const later = lastKnown === deploys.fleet.lastOfVoters ? laterCommit(deploys) : undefined;
+  if (isBehind && !later) return;
   if (hasCanary(deploysIn(selection, probes))) return;
   const missing = missingHosts(selection, probes, deploys);
   // Without any deploy, there is no good one to withdraw.
   if (!lastKnown && (isBehind || missing.length === 0)) return;
+  if (isBehind && later === "rejected" && !mayPinRejectedCode(selection.stack)) return;
 
   const where = [...probes.keys()].some((name) => deploys.on(name).isRejected(pin))
     ? "which a canary has rejected"
@@ -69,7 +72,7 @@ export function refuseIfUnclear(
   const step = choiceOf(meant, commit, lastKnown, selection.settings.limit, options);
   const lines = [
     isBehind
-      ? `a later run has prepared a commit that is not deployed yet, and that this checkout does not pin; nothing was changed`
+      ? `a later run has prepared a commit that ${later === "rejected" ? "a canary has rejected" : "is not deployed yet"}, and that this checkout does not pin; nothing was changed`
       : `the stack pins ${pin.slice(0, 7)}, ${where}; nothing was changed`,
     ...REMARKS.flatMap((text) => wrap(text, width, "", "")),
     "",

@@ -58,19 +58,21 @@ export function endedTrials(
   return trials.length > 0 ? `. This ends ${trials.join(" and ")}` : "";
 }
 
-/** Returns whether the voters have the last deploy, and a later run has left another commit ready there. */
-export function hasWaitingCommit(deploys: Deploys): boolean {
+/** Returns what has become of another commit that a later run has left ready on voters that have the last deploy. */
+export function laterCommit(deploys: Deploys): "waiting" | "rejected" | undefined {
   const { fleet, hostReports } = deploys;
-  const all = [...hostReports.hosts];
-  const [newest] = currentVerdicts(all.flatMap(([, { release }]) => release.verdicts ?? []));
-  // A rejected commit stays prepared on the voters. Only a later run prepares its canary again.
-  const canaries = all.filter(([name]) => newest?.hosts?.includes(name));
-  if (newest?.state === "rejected" && canaries.some(([, { prepared }]) => !prepared?.hasCommit))
-    return false;
   const deployed = fleet.lastOfVoters?.to.commit ?? null;
-  return hostReports
+  const isReady = hostReports
     .agreed(({ prepared }, name) => [
       !!prepared?.hasCommit && fleet.isSameCode(deploys.releaseOn(name).commit, deployed),
     ])
     .includes(true);
+  if (!isReady) return undefined;
+  const all = [...hostReports.hosts];
+  const [newest] = currentVerdicts(all.flatMap(([, { release }]) => release.verdicts ?? []));
+  // A rejected commit stays prepared on the voters. Only a later run prepares its canary again.
+  const canaries = all.filter(([name]) => newest?.hosts?.includes(name));
+  return newest?.state === "rejected" && canaries.some(([, { prepared }]) => !prepared?.hasCommit)
+    ? "rejected"
+    : "waiting";
 }

@@ -8,6 +8,11 @@ import { parse, stringify } from "yaml";
 import { recapLast } from "../../../../../cli/shared/pulumiRuns/recapLast";
 import { UsageError } from "../../../../../cli/shared/terminal/usageError";
 import { readRefusal } from "../../../../../components/features/confirmation/shownInputs";
+import {
+  FLEET_TYPE,
+  type Outputs,
+  packRecord,
+} from "../../../../../components/fleet/common/record";
 import { fleet as runFleet } from "../../../../cli/inProcess";
 import { type Activation } from "../fleet";
 import { type TeamFleet, type Version } from "./fleet";
@@ -33,6 +38,8 @@ export interface Ended {
 }
 
 export class Project {
+  /** Without it, the stack's state cannot be read. */
+  hasBackend = true;
   private readonly folder = mkdtempSync(join(tmpdir(), "walk-"));
   private readonly file = join(this.folder, STACK_FILE);
   private outputs: unknown = {};
@@ -121,6 +128,11 @@ export class Project {
 
   private runPulumi(args: readonly string[]): string {
     if (args.join(" ").startsWith("stack output --json")) return JSON.stringify(this.outputs);
+    if (args.join(" ").startsWith("stack export") && this.hasBackend) {
+      const record = { version: 1, prefix: "", hasSelfReference: false } as const;
+      const outputs = packRecord({ ...record, outputs: this.outputs as Outputs });
+      return JSON.stringify({ deployment: { resources: [{ type: FLEET_TYPE, outputs }] } });
+    }
     throw new UsageError(`pulumi ${args.join(" ")} is not simulated`);
   }
 }
