@@ -91,19 +91,28 @@ export const VOTE_NEEDED = condition({
   alert: "QuorumMarginZero",
   text: "Restarting this voter would break the quorum.",
   remedy:
-    "bring back or replace the voter that is down, or accept the interruption with --allow-quorum-loss",
-  step: ({ hosts, names }) => ({
-    ...fixThenUp(
-      `Bring back or replace the voter that is down, because the quorum needs the vote of ${names} until then`,
-    ),
-    or: [
-      {
-        advice: "accept that the quorum is lost during the restart",
-        up: { limit: hosts, variables: ["P2P_ALLOW_QUORUM_LOSS"] },
-      },
-    ],
-    isConsequence: true,
-  }),
+    "bring back or replace any voter that is down, or accept the interruption with --allow-quorum-loss",
+  step({ hosts, names, needsAllVoters }) {
+    const up = { limit: hosts, variables: ["P2P_ALLOW_QUORUM_LOSS"] };
+    const advice = "accept that the quorum is lost during the restart";
+    if (needsAllVoters)
+      return {
+        ...change(
+          `A fleet with fewer than three voters has no vote to spare. To restart ${names}, ${advice}`,
+          up,
+        ),
+        isConsequence: true,
+        // Another run without the override would only defer the leader again.
+        covers: { codes: ["queue-refuses"] },
+      };
+    return {
+      ...fixThenUp(
+        `Bring back or replace the voter that is down, because the quorum needs the vote of ${names} until then`,
+      ),
+      or: [{ advice, up }],
+      isConsequence: true,
+    };
+  },
 });
 
 export const ROLLED_BACK = condition({

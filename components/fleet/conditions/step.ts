@@ -39,6 +39,8 @@ export interface StepSubject {
   readonly leader: string | null;
   /** All hosts of the run that have failed, are held, or could not be checked. */
   readonly inTrouble: readonly Outcome[];
+  /** True if the quorum needs every declared voter, as with one or two. */
+  readonly needsAllVoters: boolean;
   readonly stack: string | undefined;
   /** Builds a command for the run's stack. */
   readonly command: (name: CommandName, ...words: string[]) => string;

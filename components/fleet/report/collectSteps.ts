@@ -24,6 +24,8 @@ export interface StepSources {
   readonly others: readonly NextStep[];
   readonly leader: string | null;
   readonly successor?: Successor | undefined;
+  /** @default false */
+  readonly needsAllVoters?: boolean;
   readonly stack: string | undefined;
   /** The limit that has the hosts which the run has left unfinished. */
   readonly retry: string | null;
@@ -104,7 +106,7 @@ function stepsOfHosts(sources: StepSources, covered: readonly string[]): Found[]
 }
 
 function subjectOf(hosts: readonly string[], detail: string, sources: StepSources): StepSubject {
-  const { leader, successor, outcomes, stack } = sources;
+  const { leader, successor, needsAllVoters = false, outcomes, stack } = sources;
   const isLeader = hosts.length === 1 && hosts[0] === leader;
   return {
     hosts,
@@ -113,6 +115,7 @@ function subjectOf(hosts: readonly string[], detail: string, sources: StepSource
     provider: "",
     leader,
     successor,
+    needsAllVoters,
     stack,
     inTrouble: outcomes.filter(({ kind }) => IN_TROUBLE.includes(kind)),
     command: (name, ...words) => commandLine({ stack }, name, ...words),

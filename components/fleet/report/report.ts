@@ -120,7 +120,8 @@ export function makeRecap(input: RecapInput): Recap {
   };
 }
 
-function stepsFor({ outcomes, leader, noContact, forSteps }: RecapInput, retry: string | null) {
+function stepsFor(input: RecapInput, retry: string | null) {
+  const { outcomes, leader, voters, noContact, forSteps } = input;
   const { notices = [], others = [], stack, limit = [], successor } = forSteps ?? {};
   return collectSteps({
     outcomes,
@@ -128,6 +129,7 @@ function stepsFor({ outcomes, leader, noContact, forSteps }: RecapInput, retry: 
     others: noContact ? [noContactStep(noContact), ...others] : others,
     leader: leader?.planned ?? null,
     successor,
+    needsAllVoters: voters.declared.length <= voters.quorum,
     stack,
     retry,
     limit,
