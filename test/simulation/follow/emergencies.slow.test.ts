@@ -1,4 +1,4 @@
-/** Checks what a rollback does after a rejected commit. */
+/** Checks what a rollback does after a rejected commit, and what a run advises when the Mac is down. */
 
 import "./standIns";
 import { withoutWaiting } from "../stack";
@@ -47,4 +47,18 @@ describe("a rollback after a canary has rejected a commit", () => {
     await typeAll(world, deployOf(world, "crashing"), "rollback");
     expect(onVoter()).toBe(1);
   });
+});
+
+it("offers a successor for a Mac that is off, and a restart for one that answers", async () => {
+  const { faults } = world.fleet.hosts;
+  faults.set("h1", "stopped");
+  expect((await world.type(["up"])).text).toMatch(/Next:[^]*npx fleet restart .*h1/);
+
+  faults.set("h1", "off");
+  const { text } = await world.type(["up"]);
+  expect(text).not.toContain("fleet restart");
+  await typeAll(world, /npx fleet (leader .*h2 --write)/.exec(text)?.[1] ?? "");
+  world.fleet.leader = "h2";
+  await typeAll(world, "up");
+  expect(world.fleet.outputs.recap?.leader?.leaders).toEqual(["h2"]);
 });

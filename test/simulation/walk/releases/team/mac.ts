@@ -105,7 +105,7 @@ export function addMac(hosts: SimulatedHosts): void {
       ? Promise.resolve({ kind: "lost", why: NO_ROOT })
       : runPhase(connection, phase, stdin);
   hosts.run = (connection, script) => {
-    if (!isMac(connection)) return run(connection, script);
+    if (!isMac(connection) || hosts.faults.get(MAC) === "off") return run(connection, script);
     const allowed = unlocked(script);
     return allowed ? runAsRoot(allowed) : Promise.resolve(exit(SUDO_REFUSED));
   };
