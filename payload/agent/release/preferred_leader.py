@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import os
 import re
+import sys
 
 # Both keys have the same length, so the file changes in place, which works on a full disk.
 PREFERRED_KEY, POSTPONED_KEY = b"preferred_leader", b"postponed_leader"
@@ -25,13 +26,22 @@ def align_preferred_leader(inventory: str, environment: dict[str, str], transfer
     # Only a stack that manages the inventory names the leader in a release, or has transfers.
     is_managed = "P2P_FLEET_LEADER" in environment or os.path.exists(transfers)
     node = environment.get("RINGRIFT_NODE_ID")
-    if not (is_managed and node and os.path.exists(inventory)):
+    if not (is_managed and node):
         return
     leads = environment.get("RINGRIFT_IS_COORDINATOR") == "true"
     wrong, right = (POSTPONED_KEY, PREFERRED_KEY) if leads else (PREFERRED_KEY, POSTPONED_KEY)
-    with open(inventory, "rb") as stream:
-        text = stream.read()
+    try:
+        with open(inventory, "rb") as stream:
+            text = stream.read()
+    except OSError:
+        # The daemon cannot read its name there either.
+        return
     for key in re.finditer(wrong + BEFORE_VALUE + re.escape(node.encode()) + rb"(?![\w.-])", text):
-        with open(inventory, "r+b") as stream:
-            stream.seek(key.start())
-            stream.write(right)
+        try:
+            with open(inventory, "r+b", buffering=0) as stream:
+                stream.seek(key.start())
+                stream.write(right)
+        except OSError as error:
+            # The flag is enough to lead.
+            if not leads:
+                sys.exit(f"error: not starting, because {node} would be a second leader: {error}")

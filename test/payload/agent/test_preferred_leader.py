@@ -8,12 +8,13 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from private import ROOT
 
 # isort: split
 from agent.paths import BASE
-from agent.release import launcher
+from agent.release import launcher, preferred_leader
 
 FOLLOWER = {"RINGRIFT_IS_COORDINATOR": "false", "P2P_FLEET_LEADER": "hub-1"}
 LEADER = {"RINGRIFT_IS_COORDINATOR": "true", "P2P_FLEET_LEADER": "hub-2"}
@@ -66,3 +67,21 @@ class Start(unittest.TestCase):
             text = f"preferred_leader: {name}\n"
             for role in (FOLLOWER, LEADER):
                 self.assertEqual(self.read_by_daemon(role, text), text)
+
+    def test_an_unusable_file_stops_only_a_daemon_that_would_be_a_second_leader(self) -> None:
+        def align(role: dict[str, str], text: str, refused_mode: str) -> None:
+            def refusing(path: str, mode: str, buffering: int = -1) -> object:
+                if mode == refused_mode:
+                    raise PermissionError(13, "Permission denied", path)
+                return open(path, mode, buffering)
+
+            self.inventory.write_text(text)
+            environment = {"RINGRIFT_NODE_ID": "hub-2", **role}
+            with mock.patch.object(preferred_leader, "open", refusing, create=True):
+                preferred_leader.align_preferred_leader(str(self.inventory), environment, "")
+
+        align(FOLLOWER, NAMING_IT[0], "rb")
+        align(FOLLOWER, "preferred_leader: hub-1", "r+b")
+        align(LEADER, "postponed_leader: hub-2", "r+b")
+        with self.assertRaisesRegex(SystemExit, "second leader.*Permission denied"):
+            align(FOLLOWER, NAMING_IT[0], "r+b")
