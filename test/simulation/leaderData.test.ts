@@ -4,7 +4,7 @@ import { whyRunHolds } from "../../cli/shared/mac/holds";
 import { RULES } from "../../components/features/copies/part";
 import { type Facts } from "../../components/host/facts";
 import { leads } from "../../lab/simulation/host";
-import { SimulatedStack, withoutWaiting } from "./stack";
+import { NO_FORWARDERS, SimulatedStack, withoutWaiting } from "./stack";
 
 withoutWaiting();
 
@@ -130,4 +130,67 @@ it("does not ask for the new folder of a self-managed leader while its move is h
   fetch = () => null;
   expect((await stack.up()).said).toContain("--format node");
   expect(flagged()).toContain("h2");
+});
+
+describe("in the run that first brings forwarders", () => {
+  async function begin(h1 = {}): Promise<void> {
+    const { handlers } = stack.hosts;
+    stack = new SimulatedStack(["h1", "h2", "h3"]);
+    stack.hosts.handlers.push(...handlers.slice(-1));
+    stack.settings = NO_FORWARDERS;
+    await stack.up();
+    stack.edit("h1", h1);
+    [stack.settings, stack.leader] = [{}, "h2"];
+  }
+
+  it("is refused before any host changes, and takes the data along in two runs", async () => {
+    await begin();
+    const step = /Fleet: red[^]*npx fleet leader .*h1 --write[^]*--leave-data/;
+    await expect(stack.preview()).rejects.toThrow(step);
+    await expect(stack.up()).rejects.toThrow(step);
+    expect([stack.registered.filter(({ inputs }) => inputs["stdin"]), flagged()]).toEqual([
+      [],
+      ["h1"],
+    ]);
+    for (const leader of ["h1", "h2"]) {
+      stack.leader = leader;
+      expect((await stack.up()).recap.light).toBe("green");
+    }
+    expect([fetches, flagged()]).toEqual([["h2"], ["h2"]]);
+  });
+
+  it("is refused for a self-managed leader that its peers hear", async () => {
+    await begin({ p2p_managed: false });
+    await expect(stack.up()).rejects.toThrow("h1 has no forwarder yet");
+  });
+
+  it("is refused while the leader's training has kept it from restarting", async () => {
+    await begin();
+    stack.leader = "h1";
+    stack.hosts.faults.set("h1", "training");
+    await stack.up();
+    stack.hosts.faults.clear();
+    stack.leader = "h2";
+    await expect(stack.up()).rejects.toThrow("h1 has no forwarder yet");
+  });
+
+  it("goes ahead with --leave-data, and the plan names the loss", async () => {
+    await begin();
+    const anyway = { P2P_LEAVE_DATA: "true" };
+    expect((await stack.preview(anyway)).said).toContain("stay behind on h1");
+    await stack.up(anyway);
+    expect(flagged()).toEqual(["h2"]);
+  });
+
+  it.each([
+    ["off", {}],
+    ["stopped", {}],
+    ["silent", {}],
+    ["off", { p2p_managed: false }],
+  ] as const)("replaces a leader that is %s, with %j", async (fault, entry) => {
+    await begin(entry);
+    stack.hosts.faults.set("h1", fault);
+    await stack.up();
+    expect(flagged()).toContain("h2");
+  });
 });

@@ -7,6 +7,7 @@ import { assignLeader } from "../../fleet/state/leader";
 import { sha256 } from "../../host/digest";
 import { copiesNotices } from "./notices";
 import { copierProgram, copiesPart } from "./part";
+import { refuseEarlyMove } from "./resources/earlyMove";
 import { leaderDataNotices, restoreNotices } from "./resources/leaderData";
 import { withPrefetch } from "./resources/prefetch";
 import { copyRuleNotices } from "./ruleNotices";
@@ -36,7 +37,10 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
       plan.hosts.has(host.name)
         ? copiesPart(host, config.copies, host.coordinator ? ofLeader : standby)
         : undefined,
-    register: (tasks) => Promise.resolve(withPrefetch(tasks, former, start)),
+    register(tasks) {
+      refuseEarlyMove(tasks, start);
+      return Promise.resolve(withPrefetch(tasks, former, start));
+    },
     finish,
     notices: () => notices,
     outputs: () => Promise.resolve({ copies: Object.keys(config.copies).sort() }),
