@@ -4,7 +4,7 @@ import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { foldRecap } from "../../components/fleet/report/foldRecap";
 import { clipMiddle } from "../../components/shared/columns";
-import { hostList } from "../../components/shared/hostList";
+import { hostList, isCut } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { type TargetCommit } from "./repository";
 
@@ -18,8 +18,8 @@ export const short = (commit: string): string => commit.slice(0, 7);
 export const titleOf = ({ commit, name }: TargetCommit): string =>
   name === null ? short(commit) : `${name} (${short(commit)})`;
 
-/** Returns a row for each group of hosts that needs attention, worst first. A note names those that switch by themselves. */
-export function problemsOf(recap: RunRecap): string[] {
+/** Returns the groups of hosts that need attention, worst first. A note names those that switch by themselves. */
+function troubledGroups(recap: RunRecap): RunRecap["groups"] {
   const groups = recap.groups
     .map((group) => ({
       ...group,
@@ -28,7 +28,16 @@ export function problemsOf(recap: RunRecap): string[] {
       ),
     }))
     .filter(({ kind, hosts }) => hosts.length > 0 && !IN_ORDER.includes(kind));
-  return foldRecap({ ...recap, groups }, SHOWN_REASONS).groups.map((group) => {
+  return foldRecap({ ...recap, groups }, SHOWN_REASONS).groups;
+}
+
+/** Returns whether `problemsOf` leaves names out. */
+export const omitsHosts = (recap: RunRecap): boolean =>
+  troubledGroups(recap).some(({ hosts }) => isCut(hosts, SHOWN_HOSTS));
+
+/** Returns a row for each group of hosts that needs attention. */
+export function problemsOf(recap: RunRecap): string[] {
+  return troubledGroups(recap).map((group) => {
     const reason = singleLine(reasonOf(group));
     const said = group.kind === "failed" ? clipMiddle(reason, SHOWN_ERROR) : reason;
     return `${group.kind} ${hostList(group.hosts, SHOWN_HOSTS)}: ${said}`;

@@ -119,7 +119,7 @@ function planText(
     ...macsToInstall(recap, limit).map(
       (name) => `${name} is installed last, which needs the password of its sudo.`,
     ),
-    ...outlookLines(recap, width),
+    ...outlookLines(recap, width, wantsDetails()),
     ...noticeLines(recap, width, { by: "fleet", stack }),
     ...(hasRepair && limit
       ? ["With a limit, a new pin suspends fleet repair and failover until a run on all hosts."]

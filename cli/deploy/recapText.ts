@@ -2,6 +2,8 @@
 
 import { counted } from "../../components/fleet/common/amounts";
 import { withFlags } from "../../components/fleet/common/overrides";
+import { DETAILS_VARIABLE } from "../../components/fleet/common/recapFile";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { awaitedJobs } from "../../components/fleet/report/awaitedJobs";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { lightOf } from "../../components/fleet/report/report";
@@ -10,7 +12,7 @@ import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { type MacResult } from "../shared/mac/turn";
 import { type Deployment, type Ending, hasArrived, hostsOn } from "./deployment";
-import { problemsOf, short, titleOf } from "./lines";
+import { omitsHosts, problemsOf, short, titleOf } from "./lines";
 
 export function renderEnding(
   deployment: Deployment,
@@ -38,10 +40,16 @@ export function renderEnding(
       ...(recap?.times && recap.light === "green" ? [`Time: ${describeTimes(recap.times)}`] : []),
     ]),
     ...wrapped(rows, "  "),
+    ...(ending.pin === "new" && omitsHosts(ending.result) ? allHostsLines(deployment) : []),
     ...wrapped([...notes.map((text) => `Note: ${text}`), ...aboutPin(deployment, ending)]),
   ];
   return `${lines.join("\n")}\n`;
 }
+
+const allHostsLines = ({ stack }: Deployment): string[] => [
+  "Not every host is named. To see all:",
+  `  ${DETAILS_VARIABLE}=1 ${commandLine({ stack }, "outputs", "--format", "recap")}`,
+];
 
 const macRow = ({ host, outcome, detail }: MacResult): string[] =>
   outcome === "done" ? [] : [`${outcome} ${host}: ${withFlags(detail)}`];

@@ -2,8 +2,9 @@
 
 import { plural } from "../../components/fleet/common/amounts";
 import { type PlanEntry } from "../../components/fleet/common/planTypes";
+import { foldRows } from "../../components/fleet/report/foldRecap";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { hostList } from "../../components/shared/hostList";
+import { hostList, isCut, LARGE_FLEET } from "../../components/shared/hostList";
 import { type DestroyPlan } from "./plan";
 
 const SHOWN = 12;
@@ -18,6 +19,9 @@ const NOUNS: Readonly<Record<string, string>> = {
   ZeroTrustTunnelCloudflaredConfig: "ingress configuration",
 };
 
+const listed = (names: readonly string[], shown = SHOWN): string =>
+  `${hostList(names, shown)}${isCut(names, shown) ? " (--json lists all)" : ""}`;
+
 const section = (title: string, items: readonly string[]): string[] =>
   items.length === 0 ? [] : [`${title}:`, ...items.map((item) => `  ${item}`)];
 
@@ -31,15 +35,16 @@ export function goingLines(
     const noun = NOUNS[type.split(":").at(-1) ?? ""];
     return noun ? plural(count, noun) : `${count} of ${type}`;
   });
-  const onHosts = entries
-    .filter(({ section: where, hosts }) => where === "irreversible" && hosts.length > 0)
-    .map(({ hosts, text }) => `${hostList(hosts, SHOWN)}: ${text}`);
+  const onHosts = foldRows(
+    entries.filter(({ section: where, hosts }) => where === "irreversible" && hosts.length > 0),
+    "text",
+  ).map(({ hosts, text }) => `${listed(hosts)}: ${text}`);
   return section("This goes, and cannot be undone", [
     ...macs.map((name) => `${name}: uninstall by its installer, which may ask for sudo's password`),
     ...onHosts,
     ...(tailnet ? ["the devices that runs have joined to the tailnet, except those below"] : []),
     ...(objects.length > 0 ? [objects.join(", ")] : []),
-    ...(dnsNames.length > 0 ? [`the names ${hostList(dnsNames, SHOWN)}`] : []),
+    ...(dnsNames.length > 0 ? [`the names ${listed(dnsNames)}`] : []),
     "the stack's outputs",
   ]);
 }
@@ -51,7 +56,10 @@ export function stayingLines(
 ): string[] {
   return section("This stays", [
     "the machines, with their checkouts, games and models; rented ones still cost money",
-    ...untouched.map(({ hosts, why }) => `whatever runs on ${hostList(hosts, Infinity)} (${why})`),
+    ...foldRows(untouched, "why").map(
+      ({ hosts, why }) =>
+        `whatever runs on ${listed(hosts, hosts.length > LARGE_FLEET ? SHOWN : Infinity)} (${why})`,
+    ),
     ...stays,
     ...(tailnet ? ["your own rules in the tailnet's policy, and your own devices"] : []),
     ...(tailnet?.dns ? ["the tailnet's DNS settings; change them in the admin console"] : []),
@@ -63,11 +71,13 @@ export function stayingLines(
 export function waitLine(trainers: readonly string[], isLeaderWaiting: boolean): string {
   const drain =
     " Until then, the hosts are drained, and the leader stays to receive the results. After a day, the command stops waiting, and ends no job.";
-  return `${hostList(trainers, SHOWN)}: uninstalled once the job has ended.${isLeaderWaiting ? drain : ""}`;
+  return `${listed(trainers)}: uninstalled once the job has ended.${isLeaderWaiting ? drain : ""}`;
 }
 
 export function obstacleLines({ obstacles, failures }: DestroyPlan): string[] {
-  const reasons = obstacles.map(({ hosts, why }) => `${hostList(hosts, SHOWN)}: ${why}`);
+  const reasons = foldRows(obstacles, "why", ({ kind }) => kind).map(
+    ({ hosts, why }) => `${listed(hosts)}: ${why}`,
+  );
   return [
     ...section("These steps cannot be taken now", failures),
     ...section("These hosts cannot be uninstalled now", reasons),

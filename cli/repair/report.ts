@@ -9,9 +9,10 @@ import { type Hindrance } from "../../components/features/repair/records";
 import { type FinishedPass } from "../../components/features/repair/state";
 import { type OutcomeKind, allReasons } from "../../components/fleet/conditions/outcome";
 import { HOST_KEY_CHANGED } from "../../components/fleet/conditions/probe";
+import { foldRows } from "../../components/fleet/report/foldRecap";
 import { type Recap } from "../../components/fleet/report/report";
 import { shortDigest } from "../../components/host/digest";
-import { hostList } from "../../components/shared/hostList";
+import { hostList, isCut } from "../../components/shared/hostList";
 import { type Fetched } from "./fetch";
 
 export interface HostGroup {
@@ -39,6 +40,7 @@ export interface PassReport {
 }
 
 const SHOWN = 8;
+const NOT_ALL_NAMED = "Not every host is named (--json lists all).";
 const FAULTS: readonly OutcomeKind[] = ["failed", "held", "blocked", "untrusted"];
 const WAITING: readonly OutcomeKind[] = ["deferred", "unreachable", "isolated"];
 
@@ -127,8 +129,12 @@ export function renderReport(report: PassReport, isDryRun = false): string {
   const { renewals = [], fetched } = report;
   const verb = isDryRun ? "would take" : "took";
   const taken = (fetched?.taken ?? []).map((file) => `${verb} the confirmed ${file}`);
-  const hosts = [...report.repaired, ...report.left].map((group) => lineOf(group, SHOWN));
-  const lines = [...moveLines(report), ...hosts, ...reasonLines(report)];
+  const groups = [report.repaired, report.left].flatMap((rows) =>
+    foldRows(rows, "detail", ({ state }) => state),
+  );
+  const hosts = groups.map((group) => lineOf(group, SHOWN));
+  const hint = groups.some((group) => isCut(group.hosts, SHOWN)) ? [NOT_ALL_NAMED] : [];
+  const lines = [...moveLines(report), ...hosts, ...hint, ...reasonLines(report)];
   return [...taken, lines.join("\n") || "Nothing to repair.", ...renewals, ""].join("\n");
 }
 

@@ -1,6 +1,21 @@
-/** Lists some names, and says how many more there are. */
-export function hostList(hosts: readonly string[], shown: number): string {
-  // "and 1 more" is no shorter than the name.
-  if (hosts.length <= shown + 1) return hosts.join(", ");
-  return `${hosts.slice(0, shown).join(", ")} and ${hosts.length - shown} more`;
+/** Beyond this many hosts, a screen also shortens the lists that it otherwise shows in full. */
+export const LARGE_FLEET = 50;
+
+/** Returns whether `hostList` leaves names out. "and 1 more" is no shorter than the name. */
+export const isCut = (hosts: readonly string[], shown: number): boolean => hosts.length > shown + 1;
+
+/**
+ * Lists some names, and says how many more there are.
+ * @param kept these hosts, such as the voters, come first in a shortened list, and are never left out
+ */
+export function hostList(
+  hosts: readonly string[],
+  shown: number,
+  kept: readonly string[] = [],
+): string {
+  const first = hosts.filter((host) => kept.includes(host));
+  const count = Math.max(shown, first.length);
+  if (!isCut(hosts, count)) return hosts.join(", ");
+  const names = [...first, ...hosts.filter((host) => !kept.includes(host))].slice(0, count);
+  return `${names.join(", ")} and ${hosts.length - count} more`;
 }

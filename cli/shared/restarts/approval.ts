@@ -7,16 +7,18 @@ import { type HostResult, INTERRUPTED, renderResults } from "./results";
 /**
  * Shows the plan, and asks if it changes anything.
  * @param verb what is done to a planned host, such as `restart`
+ * @param voters a shortened row still names these hosts
  */
 export async function approve(
   verb: string,
   plan: readonly HostResult[],
   { yes = false, json = false, dryRun = false }: OperateOptions,
+  voters?: readonly string[],
 ): Promise<boolean> {
   const count = plan.filter(({ outcome }) => outcome === "planned").length;
   const asks = count > 0 && !yes && !dryRun && canAsk();
-  if (!json) process.stdout.write(renderResults(plan, verb));
-  else if (asks) process.stderr.write(renderResults(plan, verb));
+  if (!json) process.stdout.write(renderResults(plan, voters, verb));
+  else if (asks) process.stderr.write(renderResults(plan, voters, verb));
   if (count === 0 || dryRun) return false;
   if (yes) return true;
   const question = `${verb} ${count === 1 ? "1 host" : `${count} hosts`}?`;

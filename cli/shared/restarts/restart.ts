@@ -97,9 +97,13 @@ export async function applyChange(
   options: RestartOptions,
 ): Promise<OperationReport> {
   const plan = [...planOf(selection, surveyed, shown, options), ...shown.others];
-  const unconfirmed = { confirmed: false, interrupted: false, hosts: plan, advice: [] };
+  const voters = selection.plan.voters.declared;
+  const unconfirmed = { confirmed: false, interrupted: false, hosts: plan, advice: [], voters };
   // Without anything to do, the ending has the only table.
-  if (hasEnded(unconfirmed, options) || !(await approve(WORDS[shown.phase].verb, plan, options)))
+  if (
+    hasEnded(unconfirmed, options) ||
+    !(await approve(WORDS[shown.phase].verb, plan, options, voters))
+  )
     return unconfirmed;
   // The question may have been open for long, and a voter that was down may be up again.
   const latest = options.yes || shown.revise ? surveyed : await surveyWithVoters(selection);
@@ -123,6 +127,7 @@ export async function applyChange(
       confirmed: true,
       interrupted: signal.aborted,
       hosts: [...results, ...others],
+      voters,
       ...(lacksPause && { lacksPause }),
       advice: isDeferred
         ? ["--wait-for-jobs waits for a host's training to finish; --end-jobs ends it instead."]

@@ -2,11 +2,12 @@
 
 import { oneLine } from "../../../components/features/drain/text";
 import { type HostFault } from "../../../components/fleet/conditions/outcome";
+import { ALIKE, patternOf } from "../../../components/fleet/report/foldRecap";
 import { describeFallback } from "../../../components/fleet/run/versions";
 import { type PhaseResult } from "../../../components/host/connector";
 import { wrap } from "../../../components/shared/columns";
 import { groupBy } from "../../../components/shared/groupBy";
-import { hostList } from "../../../components/shared/hostList";
+import { hostList, isCut, LARGE_FLEET } from "../../../components/shared/hostList";
 import { renderTable } from "../terminal/table";
 import { colour, printJson, tableWidth } from "../terminal/terminal";
 import { type OperateOptions } from "./options";
@@ -64,8 +65,10 @@ export interface OperationReport<T extends HostResult = HostResult> {
   readonly hosts: readonly T[];
   /** What the operator should do or know next, one line each, as JSON has it. */
   readonly advice: readonly string[];
-  /** A rollback could not record its pause of repair. JSON lacks this key. */
+  /** A rollback could not record its pause of repair. JSON lacks this key and the next. */
   readonly lacksPause?: true;
+  /** A shortened row still names these hosts. */
+  readonly voters?: readonly string[];
 }
 
 const EXIT_CODES: Readonly<Record<OperationOutcome, number>> = {
@@ -82,6 +85,12 @@ const EXIT_CODES: Readonly<Record<OperationOutcome, number>> = {
 
 /** A row names at most this many hosts, if they need no attention. */
 const SHOWN_HOSTS = 12;
+/** A row of a large table names at most this many hosts, unless they have failed. */
+const SHOWN_OF_MANY = 6;
+
+const ALL_OF_PLAN = "Not every host is named: --dry-run --json lists all.";
+const ALL_OF_RESULTS =
+  "Not every host is named: --json lists all; fleet status --full has their states.";
 
 export const INTERRUPTED = 130;
 
@@ -122,29 +131,44 @@ export function exitCodeOf({
 }
 
 /**
- * Renders the results as a table, in which hosts that are alike share a row.
+ * Renders the results as a table, in which hosts that are alike share a row. In a large table, so do hosts whose details
+ * differ only in names and numbers. Failures are exempt from that, because no later command can show their errors.
  * @param planned what the table calls a planned change, such as `restart`
  */
-export function renderResults(hosts: readonly HostResult[], planned?: string): string {
+export function renderResults(
+  hosts: readonly HostResult[],
+  voters: readonly string[] = [],
+  planned?: string,
+): string {
   const header = ["HOST", planned ? "PLAN" : "RESULT", "DETAIL"].map((name) => colour.bold(name));
+  const isLarge = hosts.length > LARGE_FLEET;
+  const isFolded = ({ outcome, cause }: HostResult): boolean =>
+    isLarge && (outcome !== "failed" || cause === "not-installed");
   const shared = ({ detail, jobsText }: HostResult): string =>
     jobsText ? detail.replace(jobsText, "running jobs") : detail;
-  const rows = groupBy(
+  const groups = groupBy(
     hosts,
-    (one) => `${one.outcome} ${shared(one)}`,
+    (one) => `${one.outcome} ${isFolded(one) ? patternOf(shared(one), [one.host]) : shared(one)}`,
     ([first], alike) => {
       const { outcome } = first;
       const names = alike.map(({ host }) => host);
-      return [
-        hostList(names, EXIT_CODES[outcome] === 0 ? SHOWN_HOSTS : Infinity),
+      const usual = EXIT_CODES[outcome] === 0 ? SHOWN_HOSTS : Infinity;
+      const shown = isFolded(first) ? SHOWN_OF_MANY : usual;
+      const isSame = alike.every(({ detail }) => detail === first.detail);
+      const others = alike.every((one) => shared(one) === shared(first)) ? "" : ALIKE;
+      const row = [
+        hostList(names, shown, voters),
         outcome === "planned" ? (planned ?? outcome) : paint(outcome),
-        oneLine(
-          alike.every(({ detail }) => detail === first.detail) ? first.detail : shared(first),
-        ),
+        oneLine(isSame ? first.detail : shared(first)) + others,
       ];
+      return { row, isShortened: isCut(names, shown) };
     },
   );
-  return `${renderTable([header, ...rows], tableWidth())}\n`;
+  const table = renderTable([header, ...groups.map(({ row }) => row)], tableWidth());
+  const hint = groups.some(({ isShortened }) => isShortened)
+    ? wrap(planned ? ALL_OF_PLAN : ALL_OF_RESULTS, tableWidth(), "", "  ")
+    : [];
+  return `${[table, ...hint].join("\n")}\n`;
 }
 
 function paint(outcome: OperationOutcome): string {
@@ -179,7 +203,7 @@ export function printEnding(
   const wrapped = (text: string): string => `${wrap(text, tableWidth(), "", "  ").join("\n")}\n`;
   if (hasEnded(report, options))
     process.stdout.write(
-      `${report.confirmed ? "\n" : ""}${wrapped(verdict)}${renderResults(byName(report.hosts))}`,
+      `${report.confirmed ? "\n" : ""}${wrapped(verdict)}${renderResults(byName(report.hosts), report.voters)}`,
     );
   for (const note of notes) process.stdout.write(wrapped(`Note: ${note}`));
 }
@@ -197,8 +221,9 @@ export function printReport<T extends HostResult>(
       ...report,
       hosts: hosts.map((one) => ({ ...one, ...onlyForText })),
       lacksPause: undefined,
+      voters: undefined,
     });
-  if (report.confirmed) process.stdout.write(`\n${renderResults(hosts)}`);
+  if (report.confirmed) process.stdout.write(`\n${renderResults(hosts, report.voters)}`);
   if (report.advice.length > 0) process.stdout.write(`\n${report.advice.join("\n")}\n`);
 }
 

@@ -66,6 +66,7 @@ export function comparePlans(before: Declaration | undefined, after: Declaration
       ...objectEntries(before, after),
     ]),
     loopbacks: loopbacksOf(after.plan, before && numbersOf(before.plan)),
+    voters: after.plan.voters.declared,
     coveredNotes: [],
   };
 }

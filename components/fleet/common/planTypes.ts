@@ -68,6 +68,8 @@ export interface PlanRemarks {
 export interface ChangePlan extends Partial<PlanRemarks> {
   /** The hosts that are meant to run a daemon, and that a run may log in to. */
   readonly hosts: readonly string[];
+  /** A shortened list of hosts still names these. @default none */
+  readonly voters?: readonly string[];
   /** The hosts that leave the fleet. */
   readonly leaving: readonly string[];
   readonly entries: readonly PlanEntry[];

@@ -64,6 +64,7 @@ export function makePlan(
   ];
   return {
     hosts: namesOf(tasks.filter(({ activate }) => activate.spec.state === "present")),
+    voters: plan.voters.declared,
     leaving,
     entries: mergeEntries(entries),
     loopbacks: loopbacksOf(plan, previous.numbers),

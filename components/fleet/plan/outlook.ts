@@ -129,17 +129,18 @@ export function besidePlan(recap: RunRecap): RunRecap {
 }
 
 /** Returns the fleet's light, a change of its leader, and the hosts that the run leaves out. */
-export function outlookLines(recap: Recap, width: number): string[] {
+export function outlookLines(recap: Recap, width: number, details = false): string[] {
   const { leader } = recap;
-  const problems = foldRecap(recap, SHOWN_REASONS)
+  const [reasons, shown] = details ? [Infinity, Infinity] : [SHOWN_REASONS, SHOWN_HOSTS];
+  const problems = foldRecap(recap, reasons)
     .groups.filter(({ kind }) => !IN_ORDER.includes(kind))
-    .map((group) => `${group.kind} ${hostList(group.hosts, SHOWN_HOSTS)}: ${reasonOf(group)}`);
+    .map((group) => `${group.kind} ${hostList(group.hosts, shown)}: ${reasonOf(group)}`);
   const isSettled = !leader || leader.leaders.join() === leader.planned;
   return [
     AFTER_UP,
     ...wrap(`Fleet: ${lightOf(recap)}`, width, "", "  "),
     ...problems.flatMap((line) => wrap(line, width, "  ", "    ")),
-    ...awaitedJobLines(recap, width, "  "),
+    ...awaitedJobLines(recap, width, "  ", details),
     ...(isSettled ? [] : wrap(`Leader: ${leader.text}`, width, "", "  ")),
   ];
 }

@@ -2,7 +2,7 @@
 
 import { clip, columnsOf, wrap } from "../../shared/columns";
 import { groupBy } from "../../shared/groupBy";
-import { hostList } from "../../shared/hostList";
+import { hostList, isCut, LARGE_FLEET } from "../../shared/hostList";
 import { singleLine } from "../../shared/untrusted";
 import { counted } from "../common/amounts";
 import {
@@ -12,6 +12,7 @@ import {
   type PlanEntry,
   type SharedChange,
 } from "../common/planTypes";
+import { NOT_ALL_NAMED, patternOf } from "../report/foldRecap";
 import { mergeEntries } from "./entries";
 import { withHostNames } from "./loopbacks";
 import { LEADER } from "./roles";
@@ -23,8 +24,8 @@ const SHOWN_COLUMNS = 400;
 /** A value that changes in more ways than this is shown for its first hosts only. */
 const SHOWN_VARIANTS = 3;
 
-/** These headings name every host, however many there are. */
-const NEVER_SHORTENED: readonly Heading[] = [
+/** These headings name every host, unless the fleet is large. */
+const NAMES_ALL: readonly Heading[] = [
   "members",
   "irreversible",
   "installs",
@@ -32,6 +33,9 @@ const NEVER_SHORTENED: readonly Heading[] = [
   "inventory",
   "off",
 ];
+
+/** Even on a large fleet, these name every host of a change, unless it has more than `LARGE_FLEET`. */
+const WEIGHTY: readonly Heading[] = ["members", "irreversible"];
 
 const headingOf = ({ shownIn, section }: PlanEntry): Heading => shownIn ?? section;
 
@@ -127,28 +131,36 @@ function standingLine({ standing }: ChangePlan, notes: number): string[] {
 /** Returns the changes below their headings. Statements are wrapped, but values are not, so that they can be searched and copied. */
 export function changeLines(plan: ChangePlan, width: number, details: boolean): string[] {
   const shown = shownEntries(plan, details);
+  const isLarge = !details && plan.hosts.length + plan.leaving.length > LARGE_FLEET;
   const sections = (Object.keys(HEADINGS) as Heading[]).flatMap((heading) => {
     const all = shown.filter((entry) => headingOf(entry) === heading);
     if (all.length === 0) return [];
-    const isWhole = details || NEVER_SHORTENED.includes(heading);
+    const isWhole = details || NAMES_ALL.includes(heading);
     // A list of rules or of lost connections is not cut, because a reviewer approves each of them.
     const mostLines = details || heading === "outside" ? Infinity : SHOWN_LINES;
+    const variants = isWhole ? all : foldVariants(all, heading);
     const blocks = groupBy(
-      isWhole ? all : foldVariants(all, heading),
+      isLarge && heading !== "outside" ? foldAlike(variants) : variants,
       ({ hosts }) => hosts.join(),
-      ([{ hosts }], entries) =>
-        block(
-          nameHosts(hosts, plan.hosts, isWhole || entries.some(({ isEdit }) => isEdit)),
-          entries
-            .flatMap((entry) => entryLines(entry, width, mostLines))
-            .map((line) => (details ? singleLine(line) : clip(singleLine(line), SHOWN_COLUMNS))),
-          width,
-        ),
+      ([{ hosts }], entries) => {
+        const namesAll = isLarge
+          ? WEIGHTY.includes(heading) && hosts.length <= LARGE_FLEET
+          : isWhole || entries.some(({ isEdit }) => isEdit);
+        const { text, isShortened } = nameHosts(hosts, plan, namesAll ? Infinity : SHOWN_HOSTS);
+        const lines = entries
+          .flatMap((entry) => entryLines(entry, width, mostLines))
+          .map((line) => (details ? singleLine(line) : clip(singleLine(line), SHOWN_COLUMNS)));
+        return { lines: block(text, lines, width), isShortened };
+      },
     );
-    return [`${HEADINGS[heading]}:`, ...blocks.flat()];
+    return [{ lines: [`${HEADINGS[heading]}:`], isShortened: false }, ...blocks];
   });
   const hasFolded = !details && plan.entries.some(isConsequence);
-  return [...sections, ...(hasFolded ? [FOLDED] : [])];
+  return [
+    ...sections.flatMap(({ lines }) => lines),
+    ...(isLarge && sections.some(({ isShortened }) => isShortened) ? [NOT_ALL_NAMED] : []),
+    ...(hasFolded ? [FOLDED] : []),
+  ];
 }
 
 /** Other detail only repeats what the screen says elsewhere. */
@@ -184,12 +196,15 @@ function block(hosts: string, lines: readonly string[], width: number): string[]
 }
 
 /** Names the hosts, or those of the fleet that are not among them if that is shorter. */
-function nameHosts(hosts: readonly string[], fleet: readonly string[], isWhole: boolean): string {
+function nameHosts(hosts: readonly string[], { hosts: fleet, voters }: ChangePlan, shown: number) {
   const others = fleet.filter((host) => !hosts.includes(host));
   const isMost = hosts.length + others.length === fleet.length && others.length < hosts.length / 2;
-  const named = (names: readonly string[]) => hostList(names, isWhole ? Infinity : SHOWN_HOSTS);
+  const named = (names: readonly string[], start = "") => ({
+    text: start + hostList(names, shown, voters),
+    isShortened: isCut(names, shown),
+  });
   if (hosts.length <= SHOWN_HOSTS || !isMost) return named(hosts);
-  return others.length === 0 ? `all ${hosts.length} hosts` : `all hosts except ${named(others)}`;
+  return named(others, others.length === 0 ? `all ${hosts.length} hosts` : "all hosts except ");
 }
 
 function entryLines(entry: SharedChange, width: number, mostLines: number): string[] {
@@ -212,10 +227,27 @@ function foldVariants(entries: readonly SharedChange[], heading: Heading): Share
       // Firewalls differ only in their hosts' own addresses, but other access is approved host by host.
       const isAccess = heading === "outside" && !first.name?.startsWith("firewall");
       const isWhole = first.isEdit ?? (isAccess || first.hosts.length === 0);
-      if (variants.length <= SHOWN_VARIANTS || isWhole) return variants;
-      const hosts = [...new Set(variants.flatMap((variant) => variant.hosts))].sort();
-      const text = `${first.text} (on ${first.hosts[0]}; --details shows the others)`;
-      return [{ ...first, hosts, text }];
+      return isWhole ? variants : joinVariants(first, variants);
     },
   ).flat();
+}
+
+/** Merges the hosts' entries that differ only in names and numbers, such as those of their jobs. */
+function foldAlike(entries: readonly SharedChange[]): SharedChange[] {
+  return groupBy(
+    entries,
+    ({ hosts, name, text, lines = [] }) =>
+      `${name} ${hosts.length === 0 ? text : patternOf([text, ...lines].join("\n"), hosts)}`,
+    ([first], variants) => (first.hosts.length === 0 ? variants : joinVariants(first, variants)),
+  ).flat();
+}
+
+function joinVariants(
+  first: SharedChange,
+  variants: readonly SharedChange[],
+): readonly SharedChange[] {
+  if (variants.length <= SHOWN_VARIANTS) return variants;
+  const hosts = [...new Set(variants.flatMap((variant) => variant.hosts))].sort();
+  const text = `${first.text} (on ${first.hosts[0]}; --details shows the others)`;
+  return [{ ...first, hosts, text }];
 }

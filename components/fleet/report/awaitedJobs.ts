@@ -8,10 +8,10 @@ import { type HostCommit, type RunRecap } from "./commits";
 const SHOWN_HOSTS = 6;
 
 /** Lists the deferred hosts' jobs. Those with an idle GPU come first, and then the oldest. */
-export function awaitedJobs({
-  groups,
-  commits = [],
-}: RunRecap): [text: string, command?: string][] {
+export function awaitedJobs(
+  { groups, commits = [] }: RunRecap,
+  details = false,
+): [text: string, command?: string][] {
   const deferred = new Set(groups.flatMap(({ kind, hosts }) => (kind === "deferred" ? hosts : [])));
   const isIdle = (one: HostCommit): number => Number(one.idleJobCommand !== undefined);
   const all = commits
@@ -22,7 +22,9 @@ export function awaitedJobs({
       return command === undefined ? [text] : [`${text}; its GPU is idle`, command];
     });
   const more = all.length - SHOWN_HOSTS;
-  return more > 1 ? [...all.slice(0, SHOWN_HOSTS), [`${more} more hosts wait for jobs`]] : all;
+  return more > 1 && !details
+    ? [...all.slice(0, SHOWN_HOSTS), [`${more} more hosts wait for jobs`]]
+    : all;
 }
 
 /** Returns a step for each training that defers a host although its GPU is idle. It may only load data, so looking comes first. */
@@ -43,8 +45,13 @@ export function hangingJobSteps({ groups, commits = [] }: RunRecap): StoredStep[
 }
 
 /** Renders them. A command has its own line, because one that is wrapped is not safe to paste. */
-export const awaitedJobLines = (recap: RunRecap, width: number, indent: string): string[] =>
-  awaitedJobs(recap).flatMap(([text, command]) => [
+export const awaitedJobLines = (
+  recap: RunRecap,
+  width: number,
+  indent: string,
+  details = false,
+): string[] =>
+  awaitedJobs(recap, details).flatMap(([text, command]) => [
     ...wrap(
       command === undefined ? text : `${text}; if the job hangs, end it:`,
       width,

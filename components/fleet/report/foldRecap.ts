@@ -5,6 +5,13 @@ import { type Recap } from "./report";
 /** This is appended to the text of the first of several similar entries. */
 export const ALIKE = "; similar on the others";
 
+const MOST_ROWS = 20;
+
+type Row<K extends string> = Readonly<Record<K, string>> & { readonly hosts: readonly string[] };
+
+/** This ends a plan or a recap of a large fleet. */
+export const NOT_ALL_NAMED = "Not every host is named (--details shows all).";
+
 /** Merges similar entries, and puts the largest first, in each list or kind of group that has more than `most`. */
 export function foldRecap(recap: Recap, most: number): Recap {
   const kinds = [...new Set(recap.groups.map(({ kind }) => kind))];
@@ -47,6 +54,7 @@ function sinceOf([first, ...others]: readonly [{ since: string }, ...{ since: st
     : `${first.since} or later`;
 }
 
+/** Merges similar groups of hosts, and puts the largest first, if there are more than `most`. */
 function fold<T extends { readonly hosts: readonly string[] }>(
   groups: readonly T[],
   most: number,
@@ -68,6 +76,24 @@ function fold<T extends { readonly hosts: readonly string[] }>(
         : join(members, members.flatMap(({ hosts }) => hosts).sort()),
     )
     .sort((a, b) => b.hosts.length - a.hosts.length);
+}
+
+/**
+ * Merges the similar rows of another screen, if there are more than a small fleet can have.
+ * @param key names the row's reason
+ * @param kindOf rows of different kinds are never merged
+ */
+export function foldRows<K extends string, T extends Row<K>>(
+  rows: readonly T[],
+  key: K,
+  kindOf: (row: T) => string = () => "",
+): readonly T[] {
+  return fold(
+    rows,
+    MOST_ROWS,
+    (row) => `${kindOf(row)} ${row[key]}`,
+    ([first], hosts) => ({ ...first, [key]: `${first[key]}${ALIKE}`, hosts }),
+  );
 }
 
 /** Returns a text without the details that differ from host to host. */

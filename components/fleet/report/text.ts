@@ -2,7 +2,7 @@
 
 import { clipMiddle, columnsOf, wrap } from "../../shared/columns";
 import { groupBy } from "../../shared/groupBy";
-import { hostList } from "../../shared/hostList";
+import { hostList, isCut, LARGE_FLEET } from "../../shared/hostList";
 import { singleLine } from "../../shared/untrusted";
 import { describeCheck } from "../checks/text";
 import { type Reason } from "../conditions/outcome";
@@ -10,24 +10,29 @@ import { asText, renderNext } from "../next/render";
 import { describeTimes } from "../run/progress";
 import { awaitedJobs } from "./awaitedJobs";
 import { type RunRecap } from "./commits";
-import { ALIKE, foldRecap } from "./foldRecap";
+import { ALIKE, foldRecap, NOT_ALL_NAMED } from "./foldRecap";
 import { describeVoters, lightOf, type Recap } from "./report";
 import { foldStanding } from "./standing";
 import { type Caller, PULUMI, stepsOf } from "./steps";
 
 export { wrap } from "../../shared/columns";
 
-/** At most this many groups of one kind, or entries of any other list, are shown. The JSON has all of them. */
+/** At most this many groups of one kind, or entries of any other list, are shown. `details` shows all. */
 const SHOWN_GROUPS = 6;
 const SHOWN_HOSTS = 12;
 /** A host's error loses its middle beyond this many characters, because a journal's last error may fill a page. */
 const SHOWN_DETAIL = 400;
 const MOST_PARTS = 4;
 
+type Limits = Readonly<Record<"groups" | "hosts" | "detail", number>>;
+
+const LIMITS: Limits = { groups: SHOWN_GROUPS, hosts: SHOWN_HOSTS, detail: SHOWN_DETAIL };
+const NO_LIMITS: Limits = { groups: Infinity, hosts: Infinity, detail: Infinity };
+
 /**
  * Renders the whole recap, which ends with its steps.
  * @param width columns; only the commands for copying may be longer
- * @param details lists files and steps instead of the summary of a change, all notes in full, and all steps
+ * @param details lists files and steps instead of the summary of a change, all hosts, all notes in full, and all steps
  */
 export function renderText(
   recap: RunRecap,
@@ -57,7 +62,9 @@ export function recapLines(
   details = false,
 ): string[] {
   const shown = details ? whole : brief(foldStanding(whole, caller));
-  const recap = foldRecap(shown, SHOWN_GROUPS);
+  const limits = details ? NO_LIMITS : LIMITS;
+  const recap = foldRecap(shown, limits.groups);
+  const named = (hosts: readonly string[]): string => hostList(hosts, limits.hosts);
   const indent = 2 + Math.max(0, ...recap.groups.map(({ kind }) => kind.length));
   return [
     ...wrap(`Fleet: ${lightOf(recap)}`, width, "", "  "),
@@ -65,32 +72,45 @@ export function recapLines(
     ...(recap.leader ? wrap(`Leader: ${recap.leader.text}`, width, "", "  ") : []),
     ...(recap.version ? [`Version: p2p-fleet ${recap.version}`] : []),
     ...(whole.times ? wrap(`Time: ${describeTimes(whole.times)}`, width, "", "  ") : []),
-    ...groupsOf(recap, width, indent, details ? Infinity : SHOWN_DETAIL),
+    ...groupsOf(recap, width, indent, limits),
+    ...(!details && leavesManyOut(recap) ? [NOT_ALL_NAMED] : []),
     ...section(
       "Not working",
-      (recap.failedChecks ?? []).map((check) => describeCheck(check, SHOWN_HOSTS)),
+      (recap.failedChecks ?? []).map((check) => describeCheck(check, limits.hosts)),
       width,
+      limits,
     ),
     ...section(
       "Pending",
-      recap.debts.map((debt) => pendingLine(debt, whole)),
+      recap.debts.map((debt) => pendingLine(named(debt.hosts), debt, whole)),
       width,
+      limits,
     ),
-    ...awaitedJobs(whole).flatMap(([text]) => wrap(text, width, "", "  ")),
+    ...awaitedJobs(whole, details).flatMap(([text]) => wrap(text, width, "", "  ")),
     ...section(
       "Caught up",
       recap.paid.map(({ hosts, since }) => `${named(hosts)}, pending since ${minute(since)}`),
       width,
+      limits,
     ),
     ...codeLines(recap, width, details),
     ...notesOf(details ? whole : recap, width, details),
   ];
 }
 
+/** Returns whether the recap is that of a large fleet, and one of its rows is shortened. */
+const leavesManyOut = ({ groups }: Recap): boolean =>
+  groups.flatMap(({ kind, hosts }) => (kind === "skipped" ? [] : hosts)).length > LARGE_FLEET &&
+  groups.some(({ hosts }) => isCut(hosts, SHOWN_HOSTS));
+
 /** Says since when hosts are pending, and why unless their rows do. */
-function pendingLine({ hosts, since, why }: Recap["debts"][number], { groups }: Recap): string {
+function pendingLine(
+  names: string,
+  { since, why }: Recap["debts"][number],
+  { groups }: Recap,
+): string {
   const isInRow = groups.some(({ detail }) => detail === why);
-  return `${named(hosts)} since ${minute(since)}${isInRow ? "" : `: ${why}`}`;
+  return `${names} since ${minute(since)}${isInRow ? "" : `: ${why}`}`;
 }
 
 /** Replaces details by summaries and notes by short ones, and merges the hosts that then have the same text. */
@@ -134,7 +154,7 @@ function notesOf({ notes, notices = [] }: Recap, width: number, details: boolean
     ...notes
       .slice(0, shown)
       .map(({ note, hosts }) =>
-        details ? `${named(hosts)}: ${note}` : noteLine(note, hosts, width),
+        details ? `${hosts.join(", ")}: ${note}` : noteLine(note, hosts, width),
       ),
     ...(shown < notes.length ? [`and ${notes.length - shown} more: --details shows all`] : []),
     ...notices,
@@ -149,21 +169,22 @@ function noteLine(note: string, hosts: readonly string[], width: number): string
     const line = `${hostList(hosts, shown)}: ${note}`;
     if (columnsOf(line) + 2 <= width) return line;
   }
-  return `${named(hosts)}: ${note}`;
+  return `${hostList(hosts, SHOWN_HOSTS)}: ${note}`;
 }
 
-function groupsOf({ groups }: Recap, width: number, indent: number, longest: number): string[] {
+function groupsOf({ groups }: Recap, width: number, indent: number, limits: Limits): string[] {
+  const named = (hosts: readonly string[]): string => hostList(hosts, limits.hosts);
   const kinds = [...new Set(groups.map(({ kind }) => kind))];
   return kinds.flatMap((kind) => {
     const members = groups.filter((group) => group.kind === kind);
-    const more = members.slice(shownOf(members, SHOWN_GROUPS));
+    const more = members.slice(shownOf(members, limits.groups));
     const hosts = more.flatMap((group) => group.hosts).sort();
     return [
       ...members.slice(0, members.length - more.length).flatMap((group) => {
         const place = " ".repeat(indent);
         const reasons = [group, ...(group.also ?? [])].flatMap((reason, index) => {
           const { text, commands } = splitOffCommand(reason);
-          const said = withoutKind(kind, index === 0 ? text : `also ${text}`, longest);
+          const said = withoutKind(kind, index === 0 ? text : `also ${text}`, limits.detail);
           return [
             ...(said === "" ? [] : wrap(said, width, `${place}  `, `${place}  `)),
             ...commands.map((command) => `${place}    ${command}`),
@@ -206,8 +227,6 @@ function withoutKind(kind: string, detail: string, longest: number): string {
   return clipMiddle(parts.join("; "), MOST_PARTS * longest) + alike;
 }
 
-const named = (hosts: readonly string[]): string => hostList(hosts, SHOWN_HOSTS);
-
 /** Shortens a time to `2026-01-02 03:04 UTC`. Other texts are returned unchanged. */
 export function minute(time: string): string {
   const [, day, clock, or = ""] =
@@ -215,9 +234,14 @@ export function minute(time: string): string {
   return day === undefined ? time : `${day} ${clock} UTC${or}`;
 }
 
-function section(title: string, entries: readonly string[], width: number): string[] {
+function section(
+  title: string,
+  entries: readonly string[],
+  width: number,
+  limits: Limits,
+): string[] {
   if (entries.length === 0) return [];
-  const shown = shownOf(entries, SHOWN_GROUPS);
+  const shown = shownOf(entries, limits.groups);
   const more = entries.length - shown;
   return [
     `${title}:`,
