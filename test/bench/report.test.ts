@@ -57,20 +57,14 @@ describe("the page of the fleet benchmark", () => {
   });
 
   it("keeps the rollout's section, which only that benchmark replaces", () => {
-    const shipped = (tool: string, voters: number, seconds: number) => ({
-      tool,
-      voters,
-      seconds,
-      memory: 2 ** 21,
-    });
+    const shipped = (tool: string, seconds: number) => ({ tool, seconds, memory: 2 ** 21 });
     const preview = (page: string) => reportOf(page, [result("plain ssh", [2])]).page;
-    const first = withRollout(preview(""), [shipped("pyinfra", 3, 7)]);
-    const runs = [shipped("ours", 3, 10), shipped("pyinfra", 1, 80), shipped("pyinfra", 3, 40)];
+    const first = withRollout(preview(""), [shipped("pyinfra", 7)]);
+    const runs = [shipped("ours", 10), shipped("pyinfra", 40)];
     expect(rowsOf(preview(withRollout(first, runs)))).toEqual([
       "| nothing to change | plain ssh | 2.0 s | one run | 1.0 | 1.0 s | 0.10 s | 1 MB |",
-      "| ours | 3 | 10.0 s | 0.25 | 2 MB |",
-      "| pyinfra | 1 | 80.0 s | 1.00 | 2 MB |",
-      "| pyinfra | 3 | 40.0 s | 1.00 | 2 MB |",
+      "| ours | 10.0 s | 0.25 | 2 MB |",
+      "| pyinfra | 40.0 s | 1.00 | 2 MB |",
     ]);
   });
 

@@ -3,9 +3,9 @@
  *
  *   npm run bench -- rollout CHECKOUT
  *
- * CHECKOUT has a release since 0.9.0 with its node_modules. That release installs the fleet, and deploys with the voters in
- * groups. This version then upgrades the fleet, which must restart no daemon. It deploys in the same groups and with one
- * voter at a time, and so does pyinfra. No run has the canary's soak. The results go into docs/reference/performance.md.
+ * CHECKOUT has a release since 0.9.0 with its node_modules. That release installs the fleet with this version's default
+ * settings, and deploys. This version then upgrades the fleet, which must restart no daemon, and deploys too. pyinfra
+ * restarts the voters in the same groups. No run has the canary's soak. The results go into docs/reference/performance.md.
  */
 
 import { execFileSync } from "node:child_process";
@@ -13,7 +13,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { format } from "prettier";
-import { parseDocument } from "yaml";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { VERSION } from "../../../components/shared/version";
 import { silent } from "../../../lab/fleet/progress";
@@ -33,34 +32,20 @@ const deployOf = (version: string): string => `\`fleet deploy\` of ${version}`;
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 /** Ships a new commit. @throws Error unless every daemon then runs it */
-async function ship(
-  bench: BenchLab,
-  tool: string,
-  voters: number,
-  contender: Contender,
-): Promise<Shipped> {
+async function ship(bench: BenchLab, tool: string, contender: Contender): Promise<Shipped> {
   publishCommit(bench);
   await settled(bench.lab);
   const { seconds, memory, others } = await measure(bench.lab, contender.ship?.() ?? []);
   await allRunLatest(bench);
   const busy = `other programs used ${Math.round(others * 100)} % of the cores`;
-  say(
-    `${tool}, ${voters} at a time: ${seconds.toFixed(1)} s, ${Math.round(memory / 2 ** 20)} MB; ${busy}`,
-  );
-  return { tool, voters, seconds, memory };
+  say(`${tool}: ${seconds.toFixed(1)} s, ${Math.round(memory / 2 ** 20)} MB; ${busy}`);
+  return { tool, seconds, memory };
 }
 
 async function writeSection(runs: readonly Shipped[]): Promise<void> {
   const file = join(projectRoot(), "docs", "reference", "performance.md");
   const page = withRollout(readFileSync(file, "utf8"), runs);
   writeFileSync(file, await format(page, { parser: "markdown" }));
-}
-
-function setVoterRestarts(bench: BenchLab, value: "groups" | "serial"): void {
-  const file = bench.lab.directory.file("project/Pulumi.lab.yaml");
-  const settings = parseDocument(readFileSync(file, "utf8"));
-  settings.setIn(["config", "p2p:voterRestarts"], value);
-  writeFileSync(file, settings.toString({ lineWidth: 0 }));
 }
 
 async function upgrade(bench: BenchLab, cli: string): Promise<void> {
@@ -89,20 +74,12 @@ async function compare(checkout: string): Promise<void> {
     await measure(bench.lab, ours(bench, cli, { checkout }).apply());
     say("the earlier release has installed the fleet");
     await withLatency(bench.lab, SHAPE.latency, async () => {
-      const earlier = await ship(
-        bench,
-        deployOf(version),
-        GROUP,
-        fleetDeploy(bench, cli, checkout),
-      );
+      const earlier = await ship(bench, deployOf(version), fleetDeploy(bench, cli, checkout));
       await upgrade(bench, cli);
-      const own = await ship(bench, deployOf(VERSION), GROUP, fleetDeploy(bench, cli));
+      const own = await ship(bench, deployOf(VERSION), fleetDeploy(bench, cli));
       say(`this version / earlier release: ${(own.seconds / earlier.seconds).toFixed(2)}`);
-      setVoterRestarts(bench, "serial");
-      const ownSerial = await ship(bench, deployOf(VERSION), 1, fleetDeploy(bench, cli));
-      const grouped = await ship(bench, "pyinfra", GROUP, pyinfra(bench, tools, GROUP));
-      const serial = await ship(bench, "pyinfra", 1, pyinfra(bench, tools));
-      await writeSection([own, earlier, grouped, ownSerial, serial]);
+      const other = await ship(bench, "pyinfra", pyinfra(bench, tools, GROUP));
+      await writeSection([own, earlier, other]);
     });
   } finally {
     await bench.lab.down();
