@@ -1,7 +1,4 @@
 #!/usr/bin/env node
-if (["preview", "up", "deploy"].includes(process.argv[2])) require("./runtime/lateOptimizer.js");
-// These wait beside Pulumi until it has ended.
-if (["preview", "up"].includes(process.argv[2])) require("./runtime/smallHeap.js");
 require("./runtime/directLoopback.js");
 const { bundle } = require("./runtime/bundle.js");
 const { loadBundle } = require("./runtime/codeCache.js");

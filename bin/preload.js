@@ -4,8 +4,6 @@
  */
 const path = require("node:path");
 require("./runtime/directLoopback.js");
-require("./runtime/lateOptimizer.js");
-const { attachDebuggerLate } = require("./runtime/lateDebugger.js");
 const { loadSdkLate } = require("./runtime/lateModules.js");
 const { skipRecords } = require("./runtime/sdkRecords.js");
 const { hideLongOutputs } = require("./runtime/stackOptions.js");
@@ -15,4 +13,3 @@ const program = path.join(process.cwd(), "index.js");
 loadSdkLate(program);
 hideLongOutputs(program);
 skipRecords(program);
-attachDebuggerLate(program);

@@ -12,7 +12,7 @@ const { cacheFolder } = require("./cacheFolder.js");
 
 /**
  * V8 only compares the length of the source, and keeps the bundle's path for stack traces, so the name hashes both. It
- * rejects code that was compiled with other flags, such as those of smallHeap.js, so the extension stands for the flags.
+ * rejects code that was compiled with other flags or by another version, so the extension stands for the flags.
  */
 function codeFile(bundle, source) {
   const digest = createHash("sha256")

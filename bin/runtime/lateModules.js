@@ -1,6 +1,6 @@
 /**
  * Defers large modules that the Pulumi SDK loads at every start, although this program never uses them. A placeholder in
- * Node's module cache loads each on its first use. docs/decisions/0022-sdk-parts-loaded-late.md has the measurements.
+ * Node's module cache loads each on its first use. test/bench/README.md has the measurements.
  */
 const { Module, createRequire } = require("node:module");
 
@@ -59,13 +59,6 @@ const LATE_MODULES = [
   "@npmcli/arborist",
   // The Automation API starts runs, and a run does not use it.
   "@pulumi/pulumi/automation/index.js",
-  // The SDK needs these only for `pulumi --tracing`.
-  "@opentelemetry/exporter-zipkin",
-  "@opentelemetry/instrumentation",
-  "@opentelemetry/instrumentation-grpc",
-  "@opentelemetry/resources",
-  "@opentelemetry/sdk-trace-base",
-  "@opentelemetry/sdk-trace-node",
 ];
 
 /** @param from a file beside which the SDK is installed */

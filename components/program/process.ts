@@ -1,5 +1,5 @@
 /**
- * Looks after the process that Pulumi has started for the program: its working folder, heap, lifetime and exit code.
+ * Looks after the process that Pulumi has started for the program: its working folder, lifetime and exit code.
  * An inline program of the Automation API runs in the caller's process, which is left as it is.
  */
 
@@ -7,7 +7,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { hasOtherResources } from "../fleet/common/placement";
 import { type FleetResource, runFailedText } from "../fleet/converge/fleetResource";
 import { childrenOf, isInline, requireSdkMembers } from "../fleet/resources/sdk";
-import { keepHeapSmall } from "../fleet/resources/smallerHeap";
 import { stackSource } from "../fleet/resources/source";
 import { hasRunFailed, stackState } from "../fleet/resources/stackRun";
 import { type CommonOutputs } from "../fleet/run/hooks";
@@ -28,7 +27,6 @@ export async function superviseRun(fleet: FleetResource): Promise<CommonOutputs>
   // Outputs are missing only while arguments are unknown, and a stack's configuration is always known.
   const outputs = fleet.result() as Promise<CommonOutputs>;
   if (isInline()) return outputs;
-  keepHeapSmall();
   endWithEngine();
   try {
     return await outputs;

@@ -1,5 +1,5 @@
 /**
- * Makes a test's run of the program cheaper. Such a run ends before V8's optimizing compiler or a small heap has paid
+ * Makes a test's run of the program cheaper. Such a run ends before V8's optimizing compiler has paid
  * for itself, and much of its time would go into compiling the same modules as the run before it.
  */
 const fs = require("node:fs");
@@ -9,13 +9,21 @@ const v8 = require("node:v8");
 const vm = require("node:vm");
 
 const MODULES = fs.realpathSync(path.join(__dirname, "../../node_modules"));
+const TRACING = [
+  "exporter-zipkin",
+  "instrumentation",
+  "instrumentation-grpc",
+  "resources",
+  "sdk-trace-base",
+  "sdk-trace-node",
+];
 
 function setFlags() {
   // V8 rejects Node's own compiled code once a flag has changed, so these are loaded first.
   for (const name of ["child_process", "crypto", "http2", "https", "inspector", "zlib"])
     require(`node:${name}`);
   v8.setFlagsFromString("--no-turbofan");
-  // The SDK needs this one. If it or the program changed a flag later, V8 would reject the code below too.
+  // The SDK needs this one. If it changed the flag later, V8 would reject the code below too.
   v8.setFlagsFromString("--allow-natives-syntax");
   v8.setFlagsFromString = () => {};
 }
@@ -53,6 +61,9 @@ if (runner) {
   // The SDK starts a debugger, which hashes every script, in case the program serializes a function. None here does.
   const hooks = path.resolve(runner.replace(/cmd\/run.*/, "runtime/closure/v8Hooks.js"));
   if (hooks.startsWith(MODULES)) require(hooks).isInitializedAsync = () => Promise.resolve();
+  // The SDK for Node 20 loads these although no test traces.
+  const { loadLate } = require("../../bin/runtime/lateModules.js");
+  for (const name of TRACING) loadLate(__filename, `@opentelemetry/${name}`);
   // Saved at the exit, the program's own code includes the functions that a run calls.
   const codeCache = require("../../bin/runtime/codeCache.js");
   const { loadBundle } = codeCache;

@@ -7,8 +7,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
 import { Deploys } from "../deploys/deploys";
-import { adviseOnSaves, MANY_HOSTS } from "../report/stateSaves";
-import { keepHeapSmaller } from "../resources/smallerHeap";
+import { adviseOnSaves } from "../report/stateSaves";
 import { hasWork } from "../resources/stage";
 import { relaySetsOf } from "../rollout/groups";
 import { rollOut } from "../rollout/resources/rollout";
@@ -36,7 +35,8 @@ export async function runRollout(
   { goals, missing }: ProbedFleet,
   { tasks, codeDigest }: Work,
 ): Promise<FleetEnd> {
-  prepareForLargeRollout(tasks.filter(hasWork).length);
+  const advice = adviseOnSaves(tasks.filter(hasWork).length, pulumi.getOrganization(), process.env);
+  if (advice !== undefined) void pulumi.log.info(advice);
   const hostReports = hostReportsOf(start, tasks);
   const codeVerdicts = new VerdictTracker(tasks, hostReports, {
     stored: start.previous.verdicts,
@@ -96,13 +96,6 @@ function rolloutGuardOf(
   const leader = config.rollout.skipChecks ? undefined : (plan.coordinator ?? undefined);
   const rolloutGuard = new RolloutGuard(tasks, leader, codeVerdicts, probe, deploys);
   return pulumi.runtime.isDryRun() && !rolloutGuard.lateFailure ? undefined : rolloutGuard;
-}
-
-/** Limits the heap if many hosts change, and advises how to save the state less often. */
-function prepareForLargeRollout(changingHosts: number): void {
-  if (changingHosts >= MANY_HOSTS) keepHeapSmaller();
-  const advice = adviseOnSaves(changingHosts, pulumi.getOrganization(), process.env);
-  if (advice !== undefined) void pulumi.log.info(advice);
 }
 
 function rolloutOptions(

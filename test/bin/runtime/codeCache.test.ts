@@ -17,7 +17,7 @@ it("keeps a bundle's code for each set of V8's flags, until the bundle changes",
   };
   writeFileSync(file, "exports.version = 1;");
   expect(await filesAfterStart()).toBe(1);
-  expect(await filesAfterStart("--require", join(loader, "../smallHeap.js"))).toBe(2);
+  expect(await filesAfterStart("--no-opt")).toBe(2);
   writeFileSync(file, "exports.version = 2;");
   expect(await filesAfterStart()).toBe(1);
   rmSync(folder, { recursive: true });

@@ -51,30 +51,4 @@ describe("modules that the SDK loads late", () => {
         console.log(JSON.stringify([isLoaded(), automation.fullyQualifiedStackName("a", "b", "c"), isLoaded()]))`),
     ).toEqual([false, "a/b/c", true]);
   });
-
-  it("include OpenTelemetry, which the runner loads only to trace", () => {
-    expect(
-      inNode(`const tracing = require("@pulumi/pulumi/cmd/run/tracing.js");
-        const isLoaded = () => Object.keys(require.cache).some((file) => file.endsWith("/NodeTracerProvider.js"));
-        const before = [isLoaded(), tracing.newSpan("run").isRecording()];
-        tracing.start("http://127.0.0.1:1");
-        // This package passes on the exports of another late one.
-        const hasAll = "SimpleSpanProcessor" in require("@opentelemetry/sdk-trace-node");
-        console.log(JSON.stringify([...before, isLoaded(), tracing.newSpan("run").isRecording(), hasAll]));
-        process.exit()`),
-    ).toEqual([false, false, true, true, true]);
-  });
-});
-
-it("attaches no debugger before a program, and still names the file of a function that cannot be serialized", () => {
-  const [isAttached, message] = inNode(`const { runtime } = require("@pulumi/pulumi");
-    require("@pulumi/pulumi/runtime/closure/v8Hooks.js").isInitializedAsync().then(async () => {
-      const isAttached = process.moduleLoadList.includes("NativeModule inspector");
-      const source = "(() => { const native = Math.max.bind(null); return () => native(); })()";
-      const capturing = require("node:vm").runInThisContext(source, "/project/provider.js");
-      const message = await runtime.serializeFunction(capturing).catch((error) => error.message);
-      console.log(JSON.stringify([isAttached, message]));
-    })`) as [boolean, string];
-  expect(isAttached).toBe(false);
-  expect(message).toContain("provider.js");
 });
