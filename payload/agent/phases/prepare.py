@@ -7,7 +7,7 @@ from agent.journal import Run
 from agent.network import firewall, proxy, proxy_services, tailnet, transfers
 from agent.paths import BASE
 from agent.phases import secrets_files
-from agent.python import root_python, runtime_build, venv, wheels
+from agent.python import requirements, root_python, runtime_build, venv, wheels
 from agent.release import built_on, prepared, upkeep
 from agent.services import linger, service_own, services, support
 from agent.source import doubled, git_damage, next_source, source
@@ -46,7 +46,7 @@ def stage_code(run: Run, spec: dict) -> bool:
     repository = git_damage.checkout_of(spec["aiServicePath"], python["user"])
     if git_damage.find(repository):
         run.step("git refs", git_damage.repair, repository)
-    if spec["source"] and not run.step("source", source.converge, spec["source"], mirror, "file" in python.get("requirements", {}), run.note):
+    if spec["source"] and not run.step("source", source.converge, spec["source"], mirror, requirements.may_name_files(python.get("requirements", {})), run.note):
         next_source.discard()
     run.step("lingering", linger.converge, python["user"])
     if not runtime_build.converge(run, python, spec["aiServicePath"], mirror, venv_works):

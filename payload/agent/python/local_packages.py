@@ -49,16 +49,36 @@ def named_by(line: str, folder: str) -> Iterator[Package]:
     found = LINE.match(line)
     if not found or not (found["editable"] or found["links"] or requirements.is_direct(line)):
         return
-    path = found["path"]
-    if "file:" in line:
-        from urllib.parse import unquote
-
-        path = unquote(path)
-    path = os.path.normpath(os.path.join(folder, path))
+    path = os.path.normpath(os.path.join(folder, path_in(found)))
     if found["links"]:
         yield from (Package(f"{path}/{name}", "offered") for name in wheels_in(path))
     elif os.path.exists(path):
         yield Package(path, "editable" if found["editable"] else "named")
+
+
+def staged(lines: list[str], ai_service: str) -> list[str]:
+    """Makes absolute paths into the checkout name the files of the staged commit, if it has all."""
+    top = ai_service
+    while not os.path.lexists(f"{NEXT_SOURCE}{top}/.git"):
+        if top == os.path.dirname(top):
+            return lines
+        top = os.path.dirname(top)
+    return [with_staged_path(line, top) for line in lines]
+
+
+def with_staged_path(line: str, top: str) -> str:
+    found = LINE.match(line, len(line) - len(requirements.unconstrained(line)))
+    if not found or not (os.path.normpath(path_in(found)) + "/").startswith(top + "/"):
+        return line
+    return str(line[: found.start("path")] + NEXT_SOURCE + line[found.start("path") :])
+
+
+def path_in(found: re.Match[str]) -> str:
+    if "file:" not in found.string:
+        return found["path"]
+    from urllib.parse import unquote
+
+    return unquote(found["path"])
 
 
 def wheels_in(folder: str) -> list[str]:

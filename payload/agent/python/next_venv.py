@@ -73,14 +73,15 @@ def search_path(wanted: runtime.Wanted) -> list[str]:
 def install_requirements(
     wanted: runtime.Wanted, asked: requirements.Requirements, mirror: str | None
 ) -> None:
-    file = asked.file or write_lines(asked.lines, wanted.spec["user"])
+    lines = wanted.pip_lines(asked)
+    file = asked.file if asked.file and lines == asked.lines else write_lines(lines, wanted)
     cwd = wanted.pip_folder(asked)
     pip(wanted, ["-r", file], mirror, cwd)
     # Force-install the URL requirements that pip skipped because the base Python has that version.
-    direct = requirements.direct(asked.lines)
+    direct = requirements.direct(lines)
     skipped = [direct[name] for name in sorted(set(direct) - own_packages())]
     if skipped:
-        file = write_lines(index_options(asked) + skipped, wanted.spec["user"])
+        file = write_lines(index_options(lines) + skipped, wanted)
         pip(wanted, ["--no-deps", "--ignore-installed", "-r", file], mirror, cwd)
 
 
@@ -99,8 +100,8 @@ def install_changed(
         return False
     before = dependencies()
     # Paths have no hashes. If the requirements have some, they have changed, and are checked next.
-    options = [line for line in index_options(asked) if line != "--require-hashes"]
-    file = write_lines(options + [one.line() for one in changed], wanted.spec["user"])
+    options = [one for one in index_options(wanted.pip_lines(asked)) if one != "--require-hashes"]
+    file = write_lines(options + [one.line() for one in changed], wanted)
     forced = ["--no-deps", "--force-reinstall", "--no-cache-dir", "-r", file]
     pip(wanted, forced, mirror, wanted.pip_folder(asked))
     is_intact = live["versions"].items() <= distributions.versions(search_path(wanted)).items()
@@ -113,16 +114,20 @@ def dependencies() -> dict[str, list[str]]:
     return {name: distributions.headers(path, "Requires-Dist") for name, path in found.items()}
 
 
-def index_options(asked: requirements.Requirements) -> list[str]:
+def index_options(lines: list[str]) -> list[str]:
     """Returns the lines that say where pip finds packages, and that name none."""
-    options = [line for line in asked.lines if line.startswith("-")]
+    options = [line for line in lines if line.startswith("-")]
     return [line for line in options if not line.startswith(("-c", "-r", "-e", "--editable"))]
 
 
-def write_lines(lines: list[str], user: str) -> str:
+def write_lines(lines: list[str], wanted: runtime.Wanted) -> str:
+    """Writes a requirements file, and returns its path. Constraints get a file of their own."""
     files.make_dirs(CACHE)
-    text = "\n".join(map(logins.in_requirement, lines))
-    files.write(logins.REQUIREMENTS, text.encode(), 0o600, user)
+    own, constraints = requirements.without_constraints(lines)
+    own += [f"-c {logins.CONSTRAINTS}"] if constraints else []
+    for path, some in (logins.REQUIREMENTS, own), (logins.CONSTRAINTS, constraints):
+        text = "\n".join(map(logins.in_requirement, some))
+        files.write(path, text.encode(), 0o600, wanted.spec["user"])
     return logins.REQUIREMENTS
 
 

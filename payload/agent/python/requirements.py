@@ -46,6 +46,19 @@ def unconstrained(line: str) -> str:
     return unconstrained(line[3:]) if line.startswith("-c ") else line
 
 
+def without_constraints(lines: list[str]) -> tuple[list[str], list[str]]:
+    """Returns the lines that come from no constraints file, and the others without their mark."""
+    own, constraints = [], []
+    for line in lines:
+        bare = unconstrained(line)
+        if bare == line:
+            own.append(line)
+        else:
+            # A file that is included by its URL has not been read.
+            constraints.append(f"-c {bare}" if re.match(r"\w+://", bare) else bare)
+    return own, constraints
+
+
 def is_direct(line: str) -> bool:
     """Tells whether a line names a URL, a folder or a file instead of a package of the index."""
     text = line.partition(";")[0].strip()
@@ -91,6 +104,11 @@ def with_former_wheels(lines: list[str], former: list[str]) -> list[str]:
 
 def without_login(text: str) -> str:
     return re.sub(r"://[^/\s]*@", "://****@", text) if "@" in text else text
+
+
+def may_name_files(setting: dict[str, Any]) -> bool:
+    """Tells whether pip may need files of the checkout."""
+    return "file" in setting or any("file:" in line for line in setting.get("list", []))
 
 
 def read(setting: dict[str, Any] | None, ai_service: str) -> Requirements:

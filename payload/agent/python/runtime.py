@@ -72,9 +72,15 @@ class Wanted:
             return folder
         return NEXT_SOURCE + self.ai_service if folder.startswith(NEXT_SOURCE) else self.ai_service
 
+    def pip_lines(self, asked: requirements.Requirements) -> list[str]:
+        """Returns the lines for pip, whose absolute paths lead to the fetched commit too."""
+        if not self.reads_next_source:
+            return asked.lines
+        return local_packages.staged(asked.lines, self.ai_service)
+
     def local(self, asked: requirements.Requirements) -> local_packages.LocalPackages:
-        folder = self.pip_folder(asked)
-        return local_packages.LocalPackages(asked.lines, folder, self.ai_service, self.spec["user"])
+        lines, folder = self.pip_lines(asked), self.pip_folder(asked)
+        return local_packages.LocalPackages(lines, folder, self.ai_service, self.spec["user"])
 
     def requirements(self) -> requirements.Requirements:
         """Reads the requirements, from the fetched commit if that is not checked out yet."""

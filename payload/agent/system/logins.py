@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
 APT_SOURCE = STATE + "/mirror.list"
 REQUIREMENTS = CACHE + "/requirements.txt"
+CONSTRAINTS = CACHE + "/constraints.txt"
 INDEX, MIRROR, APT = "packageIndex", "mirror", "aptMirror"
 # Each login has `user`, `password`, the URL (`address`) and the name of the `setting` it is for.
 known: list[dict[str, str]] = []
@@ -29,7 +30,7 @@ def use(given: list[dict[str, str]]) -> None:
 
 def forget() -> None:
     """Deletes the temporary files that pass credentials to apt and pip."""
-    for path in (APT_SOURCE, REQUIREMENTS):
+    for path in (APT_SOURCE, REQUIREMENTS, CONSTRAINTS):
         files.remove_tree(path)
 
 

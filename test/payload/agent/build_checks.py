@@ -20,6 +20,7 @@ from agent.paths import BASE, CURRENT, NEXT_VENV, PYTHON, STATE, VENV
 from agent.python import (
     cuda_links,
     downloads,
+    requirements,
     runtime,
     runtime_build,
     runtime_switch,
@@ -202,12 +203,13 @@ class Builds(unittest.TestCase):
         self.wanted = self.repository.head()
         if not is_first:
             self.repository.must("checkout", "-q", old)
-            next_source.export(self.repository, old, self.wanted, True)
+            is_whole = requirements.may_name_files(self.spec["requirements"])
+            next_source.export(self.repository, old, self.wanted, is_whole)
 
-    def deploy(self, texts):
+    def deploy(self, texts, inline=None):
         """Returns whether the commit has brought a new venv."""
+        self.spec["requirements"] = {"list": inline} if inline else {"file": "requirements.txt"}
         self.commit(texts)
-        self.spec["requirements"] = {"file": "requirements.txt"}
         run, service = Run("prepare", "n1"), BASE + "/code/ai-service"
         upgrade.upgrade_host(run, {"python": self.spec, "aiServicePath": service})
         runtime_build.converge(run, self.spec, service, None, lambda _: False)
@@ -265,6 +267,33 @@ class Builds(unittest.TestCase):
         request = {"python": self.spec, "aiServicePath": BASE + "/code/ai-service"}
         named = runtime.named_paths(dict(request, daemonPaths=["ai-service"]), BASE + "/code")
         self.assertEqual({"libs/rules", "libs/tools"} - set(named), set())
+
+    def test_an_absolute_path_into_the_checkout_is_read_from_the_deployed_commit(self):
+        top, path = BASE + "/code", "vendor/rules-{}-py3-none-any.whl"
+        self.serve("a", "helper", "1", "BUILD = 'allowed'")
+        self.serve("a", "helper", "2", "BUILD = 'too new'")
+        listed = f"-c limits.txt\n-e {top}/libs/tools\n{top}/{path}\n"
+        texts = {
+            "ai-service/requirements.txt": listed.format(1),
+            "ai-service/limits.txt": "helper<2",
+            "libs/tools/pyproject.toml": PYPROJECT,
+            "libs/tools/backend.py": BACKEND,
+            "libs/tools/tools.py": "BUILD = 1",
+        }
+        self.deploy({**texts, path.format(1): wheel("rules", "1", "BUILD = 'first'")})
+        self.assertTrue(self.deploy({path.format(1): wheel("rules", "1", "BUILD = 'second'")}))
+        self.assertEqual(self.build_of("rules"), "second")
+        self.assertFalse(self.deploy({"libs/tools/tools.py": "BUILD = 22"}))
+        newer = wheel("rules", "2", "from helper import *", ["helper"])
+        self.deploy({path.format(2): newer, "ai-service/requirements.txt": listed.format(2)})
+        self.assertEqual([self.build_of("rules"), self.build_of("tools")], ["allowed", "22"])
+
+    def test_so_is_a_file_url_in_an_inline_list(self):
+        path = "ai-service/rules-1-py3-none-any.whl"
+        inline = [f"rules @ file://{BASE}/code/{path}"]
+        self.deploy({path: wheel("rules", "1", "BUILD = 1")}, inline)
+        self.assertTrue(self.deploy({path: wheel("rules", "1", "BUILD = 2")}, inline))
+        self.assertEqual(self.build_of("rules"), "2")
 
     def test_downloads_outlast_a_failure_and_a_build_outlasts_a_wait(self):
         first, changed, last = (self.serve("a", name, "1") for name in ("one", "two", "zed"))
