@@ -1,11 +1,23 @@
 /** What a run does about the data when it moves the leader. test/e2e/leaderData.test.ts moves real files. */
 
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { whyRunHolds } from "../../cli/shared/mac/holds";
 import { RULES } from "../../components/features/copies/part";
+import { RECORDS_FOLDER } from "../../components/features/repair/records";
+import { REPAIR_VARIABLE } from "../../components/fleet/settings/unattended";
 import { type Facts } from "../../components/host/facts";
 import { leads } from "../../lab/simulation/host";
 import { NO_FORWARDERS, SimulatedStack, withoutWaiting } from "./stack";
 
+jest.mock("../../components/features/repair/programDigest", () => ({
+  ...jest.requireActual<object>("../../components/features/repair/programDigest"),
+  programDigest: () => "the same",
+}));
+
+const folder = mkdtempSync(join(tmpdir(), "leader-data-"));
+afterAll(() => rmSync(folder, { recursive: true }));
 withoutWaiting();
 
 const NO_ROOM = "data/games/canonical_a.db: 9.0 GiB more would pass the cap";
@@ -180,6 +192,19 @@ describe("in the run that first brings forwarders", () => {
     expect((await stack.preview(anyway)).said).toContain("stay behind on h1");
     await stack.up(anyway);
     expect(flagged()).toEqual(["h2"]);
+  });
+
+  it("does not stop the repair of a worker while a move with --leave-data waits", async () => {
+    await begin();
+    stack.settings = { repair: "on" };
+    stack.hosts.handlers.push((_, { command }) =>
+      command.includes(`cat ${RECORDS_FOLDER}/`) ? "notes-done" : undefined,
+    );
+    stack.hosts.faults.set("h2", "off");
+    await stack.up({ P2P_LEAVE_DATA: "true" });
+    stack.hosts.faults.set("h3", "stopped");
+    await stack.up({ [REPAIR_VARIABLE]: join(folder, "result.json") });
+    expect([stack.hosts.started, flagged()]).toEqual([["h3"], ["h1"]]);
   });
 
   it.each([

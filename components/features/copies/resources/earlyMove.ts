@@ -15,6 +15,7 @@ import { asText, renderNext } from "../../../fleet/next/render";
 import { stackName } from "../../../fleet/resources/stackRun";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
+import { isUnattended } from "../../../fleet/settings/unattended";
 import { assignLeader } from "../../../fleet/state/leader";
 import { isSeenLeading, leads } from "../../../fleet/voters/leadership";
 import { trustedFactsAmong } from "../../../fleet/voters/trustedFacts";
@@ -27,6 +28,8 @@ export function refuseEarlyMove(tasks: readonly Task[], start: RunStart): void {
   const { config, plan, shardPlan, previous } = start;
   const to = plan.coordinator;
   if (to === null || config.state !== "present" || plan.failover || isSet(LEAVE_DATA)) return;
+  // A pass of repair only continues what a person's run has begun.
+  if (isUnattended()) return;
   const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
   const trustedFacts = trustedFactsAmong(shardPlan, tasks);
   const isLeading = (name: string): boolean =>
