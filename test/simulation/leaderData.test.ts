@@ -144,6 +144,17 @@ it("does not ask for the new folder of a self-managed leader while its move is h
   expect(flagged()).toContain("h2");
 });
 
+it("moves the data of a leader that the stack has not seen in order since it lost its state", async () => {
+  [stack.outputs, stack.leader] = [{}, "h1"];
+  stack.settings["env"] = { LEVEL: "2" };
+  stack.hosts.faults.set("h1", "training");
+  await stack.up();
+  stack.hosts.faults.clear();
+  stack.leader = "h2";
+  await stack.up();
+  expect([fetches.length, flagged()]).toEqual([1, ["h2"]]);
+});
+
 describe("in the run that first brings forwarders", () => {
   async function begin(h1 = {}): Promise<void> {
     const { handlers } = stack.hosts;

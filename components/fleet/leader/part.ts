@@ -60,6 +60,11 @@ function starterCommand(node: string, copy: string): string[] {
   return ["/bin/sh", "-c", script, STARTER, node, NODES, FORWARDER_STATE, copy];
 }
 
+/** Returns whether a host's present release leads with a forwarder. */
+export function hasStarter(facts: Facts | undefined): boolean {
+  return facts?.installed?.daemon.argv.includes(STARTER) ?? false;
+}
+
 function starterFile(): ManagedFile {
   const digest = sha256(starterProgram());
   return { path: STARTER, staged: true, digest, mode: "0644", owner: "root" };

@@ -10,6 +10,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../../hosts/plan/action";
 import { flagOf, isSet, LEAVE_DATA } from "../../../fleet/common/overrides";
 import { change } from "../../../fleet/conditions/step";
+import { hasStarter } from "../../../fleet/leader/part";
 import { commandLine } from "../../../fleet/next/commandLine";
 import { asText, renderNext } from "../../../fleet/next/render";
 import { stackName } from "../../../fleet/resources/stackRun";
@@ -38,10 +39,11 @@ export function refuseEarlyMove(tasks: readonly Task[], start: RunStart): void {
   const found = tasks.flatMap(({ name, handover, facts }) =>
     handover === "from" && !facts?.paths ? name : [],
   );
-  // The stack learns of a self-managed node's forwarder only in the run after its installation.
+  // The stack learns of a forwarder only in a run that finds the leader in order, which may not have happened yet.
   const isInstalledSince = (name: string): boolean =>
-    !seen.get(name) &&
-    [...trustedFacts.values()].some((facts) => facts?.paths?.watched[name]?.up.length);
+    seen.get(name)
+      ? hasStarter(seen.get(name))
+      : [...trustedFacts.values()].some((facts) => facts?.paths?.watched[name]?.up.length);
   // A leader that took over from one with a forwarder has had its own, even if its release failed in that run.
   const hadForwarders = previous.leader?.movedFrom.some(({ stepsDown }) => stepsDown);
   const remembered = assignLeader(to, previous.leader).pending.flatMap(({ host, stepsDown }) =>
