@@ -10,8 +10,9 @@ import { SETTINGS } from "./releasedFleet";
 import { HOSTS, ReleasedTailnet } from "./releasedTailnet";
 import { COMMIT_ALL, wayBack } from "./wayBack";
 
-const RELEASE = { version: "0.12.0", commit: "d82979b8" };
+const RELEASE = { version: "0.13.0", commit: "279fb5e1" };
 const [LEADER, TRAINER] = ["h1", "c2"];
+const PENDING = /switches to \w+ when its job/;
 
 const why = whyNoLab(machineFacts()) ?? (!hasCommit(RELEASE.commit) && "needs the released commit");
 jest.setTimeout(1_200_000);
@@ -36,15 +37,14 @@ describeUnless(why)(
 
     beforeAll(async () => {
       lab = new ReleasedTailnet();
-      const gpu = { gpu: "RTX 4090", gpu_vram_gb: 24, memory_gb: 64 };
-      await lab.start(RELEASE.commit, ["tailnet", "cloudflare"], gpu);
+      const container = { gpu: "RTX 4090", gpu_vram_gb: 24, memory_gb: 64 };
+      await lab.start(RELEASE.commit, ["tailnet", "cloudflare"], { container, runsOwnInit: true });
       jobs = new NotedJobs(lab.fleet, lab.files);
       endServer = serveRepository(lab.fleet.lab, lab.files);
       for (const host of HOSTS) await lab.fleet.on(host, "rm -r ringrift");
       first = jobs.commit("First");
       lab.configure({
         "p2p:source": { repository: REPOSITORY, commit: first },
-        "p2p:busyWorkers": "drain",
         "p2p:allowQuorumLoss": true,
         "p2p:rollout": { soakSeconds: 2 },
         "p2p:env": JOB_SETTINGS,
@@ -66,12 +66,15 @@ describeUnless(why)(
     it("upgrades with no daemon restarted, and keeps the pending switch", async () => {
       const before = await lab.kept();
       expect(Object.values(before.daemons)).not.toContain(null);
+      expect(before.tunnels.length).toBeGreaterThan(HOSTS.length);
+      expect(await run("--version")).toContain(RELEASE.version);
       upgraded = await lab.sh(`npx fleet upgrade ${lab.packageIn("new")}`);
+      await lab.expectOn(RELEASE.version);
       expect(await lab.up()).toContain(`Version: p2p-fleet ${VERSION}`);
       await lab.expectOn(VERSION);
       expect(await lab.kept()).toEqual(before);
       expect(await checkedOut()).toEqual(["Second", "First", "Second"]);
-      expect(await run("status --json")).toMatch(/switches to \w+ when its job/);
+      expect(await run("status --json")).toMatch(PENDING);
     });
 
     it("begins the trainer's next job on the commit that the release has deployed", async () => {
@@ -92,13 +95,14 @@ describeUnless(why)(
 
     it("goes back as the manual says, with no daemon restarted and no job ended", async () => {
       const before = await lab.kept();
+      expect(await run("status --json")).not.toMatch(PENDING);
       const [restore = "", ...rest] = wayBack(upgraded);
       await lab.sh(restore);
       // The manual asks for this step, because the restored file pins the commit that was rolled back.
       lab.configure({ "p2p:source": { repository: REPOSITORY, commit: first } });
       await lab.sh(rest.join("\n"));
       await lab.expectSettledOn(RELEASE.version);
-      // The older version rewrites the programs of our own supervisord in its form, and so restarts tailscaled on c2.
+      // The older version starts our tailscaled with another port, and so restarts it on c2, as the manual allows.
       const pids = [before.pids[0], expect.any(String), before.pids[2]];
       expect(await lab.kept()).toEqual({ ...before, pids });
       expect(await jobs.after(TRAINER)).toBe("First");

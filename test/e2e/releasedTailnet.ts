@@ -21,6 +21,13 @@ import { writePrograms } from "./wayBack";
 
 export const HOSTS = ["h1", "c2", "x1"];
 
+interface Start {
+  /** Further keys of c2 in the inventory. */
+  readonly container?: object;
+  /** Whether the release's own `fleet init` writes the project, and not this version's. */
+  readonly runsOwnInit?: boolean;
+}
+
 export class ReleasedTailnet {
   readonly files = mkdtempSync(join(tmpdir(), "tailnet-upgrade-"));
   fleet!: LabFleet;
@@ -33,27 +40,29 @@ export class ReleasedTailnet {
 
   /**
    * Boots a lab on whose tailnet the team has x1, and prepares a project with this release for its first `up`.
-   * @param container further keys of c2 in the inventory
    */
-  async start(release: string, services: LabOptions["with"], container = {}): Promise<void> {
+  async start(release: string, services: LabOptions["with"], options: Start = {}): Promise<void> {
+    const { container = {}, runsOwnInit = false } = options;
     const { files } = this;
     const lab = tailnetFiles(files, [...HOSTS, "h3"]);
     for (const [key, value] of Object.entries(container))
       editYaml(lab.inventory, ["hosts", "c2", key], value);
     this.fleet = await LabFleet.up({ ...lab, with: services });
     this.tailnet = new TailnetLab(this.fleet);
-    this.project = await TeamProject.make(this.fleet, join(files, "project"));
+    await unpackCommit(release, join(files, "source"));
+    installPackage(join(files, "old"), join(files, "source"));
+    const old = [process.execPath, join(this.packageIn("old"), "bin", "fleet.js")];
+    const cli = runsOwnInit ? old : undefined;
+    this.project = await TeamProject.make(this.fleet, join(files, "project"), cli);
     const { config, env } = tailnetSettings(this.fleet.lab.directory);
     const path = labEngine(this.fleet.lab.directory).env["PATH"] ?? process.env["PATH"];
     this.project.environment = { ...env, PATH: `${writePrograms(join(files, "bin"))}:${path}` };
-    await unpackCommit(release, join(files, "source"));
-    installPackage(join(files, "old"), join(files, "source"));
     cpSync(this.packageIn("project"), this.packageIn("new"), { recursive: true });
     await this.sh(`npm install ${this.packageIn("old")}`);
 
     this.configure({ ...config, "p2p:takeover": true, "p2p:paths": { enabled: true } });
-    // This was those releases' default. Today's would change the daemons' variables.
-    this.configure({ "p2p:ringrift": false });
+    // `fleet init` writes the first beside an existing inventory. The second was the default before 0.14.0.
+    this.configure({ "p2p:ringrift": runsOwnInit ? { loop: false } : false });
     this.project.edit(INVENTORY, ["hosts", "x1", "p2p_enabled"], true);
     await this.sh("npx fleet secrets --stack prod");
     await this.joinByHand("x1");

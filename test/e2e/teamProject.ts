@@ -30,11 +30,14 @@ export class TeamProject {
     readonly folder: string,
   ) {}
 
-  /** @param folder an empty one */
-  static async make(fleet: LabFleet, folder: string): Promise<TeamProject> {
+  /**
+   * @param folder an empty one
+   * @param cli the command whose `init` writes the project. @default this version's
+   */
+  static async make(fleet: LabFleet, folder: string, cli = ["fleet"]): Promise<TeamProject> {
     const project = new TeamProject(fleet, folder);
     installPackage(folder);
-    await project.must("fleet", "init", "--yes");
+    await project.must(...cli, "init", "--yes");
     cpSync(fleet.lab.inventory, join(folder, "distributed_hosts.yaml"));
     // Settings that only a lab needs: its package sources, and its additional access to hosts.
     const lab = readFileSync(join(projectRoot(), "lab", "Pulumi.lab.yaml"), "utf8");
