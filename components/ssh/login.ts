@@ -22,6 +22,12 @@ import { allowCertificates, onRefusal, type LoginRefusal, softwareOf } from "./u
 /** A message names this many certificates at most, because an agent collects one with every renewal. */
 const SHOWN_CERTIFICATES = 2;
 
+/**
+ * This key exchange is offered first. It is as strong as Curve25519, for which ssh2 encodes and decodes each key with
+ * OpenSSL; that takes a tenth of the time of `fleet status`. A host without it picks the next one.
+ */
+const QUICK_EXCHANGE = "ecdh-sha2-nistp256";
+
 interface SshError extends Error {
   readonly level?: string;
 }
@@ -83,7 +89,10 @@ export async function login(
       // A host that dies during a long command closes nothing. This notices it within 75 s.
       keepaliveInterval: 15_000,
       keepaliveCountMax: 4,
-      algorithms: { serverHostKey: [...algorithmsOf(pinned.type)] as ServerHostKeyAlgorithm[] },
+      algorithms: {
+        kex: { remove: [QUICK_EXCHANGE], prepend: [QUICK_EXCHANGE], append: [] },
+        serverHostKey: [...algorithmsOf(pinned.type)] as ServerHostKeyAlgorithm[],
+      },
       hostVerifier: (bytes: Buffer) => {
         shown = hostKeyFromWire(bytes);
         return shown.bytes.equals(pinned.bytes);
