@@ -85,7 +85,7 @@ export async function runUnattended(
         env: {
           ...upEnvironment(stack),
           ...engineEnvironment(argv.slice(1)),
-          ...engineSettings("up", stack),
+          ...engineSettings(stack),
           ...env,
           ...forRecap,
           [REPAIR_VARIABLE]: file,

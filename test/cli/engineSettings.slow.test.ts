@@ -67,5 +67,6 @@ describe("fleet up", () => {
     expect(await said(100, PROGRAM)).toContain("GOGC: 25\n");
     expect(await said(99, PROGRAM)).toContain("GOGC: \n");
     expect(await said(100, PROGRAM, { GOGC: "200" })).toContain("GOGC: 200\n");
+    expect(await said(100, PROGRAM, {}, ["preview", "-s", "prod"])).toContain("GOGC: \n");
   });
 });

@@ -1,4 +1,4 @@
-/** Chooses how the Pulumi CLI saves the state and collects garbage, by the size of the fleet. */
+/** Chooses how the Pulumi CLI saves the state and collects garbage during `up`, by the size of the fleet. */
 
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -24,17 +24,14 @@ const SMALLER_HEAP = { GOGC: "25" };
  * is not set if the team has added to the program: we find our own resources again after a killed run, but not theirs.
  * @param stack as given on the command line
  */
-export function engineSettings(
-  verb: "up" | "preview",
-  stack: string | undefined,
-): Record<string, string> {
+export function engineSettings(stack: string | undefined): Record<string, string> {
   try {
     const file = findProjectFile(process.cwd());
     if (file === undefined) return {};
     const root = dirname(file);
     const hosts = countHosts(root, stack);
     const { main } = parseYaml(file, readFileSync(file, "utf8"));
-    const savesOnce = verb === "up" && hosts >= SAVE_ONCE_HOSTS && isOurs(file, main);
+    const savesOnce = hosts >= SAVE_ONCE_HOSTS && isOurs(file, main);
     return { ...(hosts >= MANY_HOSTS && SMALLER_HEAP), ...(savesOnce && { [SAVE_ONCE]: "true" }) };
   } catch {
     // The run itself says what is wrong with these files.

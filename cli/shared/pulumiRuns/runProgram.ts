@@ -58,7 +58,7 @@ export async function launchProgram(
     runPulumi(asked, undefined, "no state"),
   );
   const env = {
-    ...(place.folder === undefined && engineSettings(verb, place.stack)),
+    ...(verb === "up" && place.folder === undefined && engineSettings(place.stack)),
     ...(verb === "up" && upEnvironment(place.stack, place.folder)),
     ...pulumi.env,
   };
