@@ -101,8 +101,10 @@ it("makes the way back the only step after a deploy", async () => {
 it("ends the wait of a run for the trainers", async () => {
   leads("h2", () => updated().includes("h5"));
   const runPhase = stack.hosts.runPhase.bind(stack.hosts);
+  // The callback may run during the next test, which has another stack.
+  const { faults } = stack.hosts;
   stack.hosts.runPhase = (...request) => {
-    if (updated().includes("h5")) setImmediate(() => stack.hosts.faults.clear());
+    if (updated().includes("h5")) setImmediate(() => faults.clear());
     return runPhase(...request);
   };
   await stack.up({ P2P_WAIT_FOR_JOBS: "true" });
