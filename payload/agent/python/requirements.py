@@ -11,7 +11,7 @@ from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Mapping, Sequence
 
 INCLUDES = ("--requirement", "--constraint", "-r", "-c")
 ARCHIVES = (".whl", ".tar.gz", ".zip")
@@ -106,7 +106,7 @@ def without_login(text: str) -> str:
     return re.sub(r"://[^/\s]*@", "://****@", text) if "@" in text else text
 
 
-def may_name_files(setting: dict[str, Any]) -> bool:
+def may_name_files(setting: Mapping[str, Sequence[str]]) -> bool:
     """Tells whether pip may need files of the checkout."""
     return "file" in setting or any("file:" in line for line in setting.get("list", []))
 

@@ -66,7 +66,9 @@ class ADaemonsStatus(unittest.TestCase):
                 health, status_fact=mock.Mock(return_value=status), health_fact=mock.Mock()
             ):
                 facts.ask_daemon(found, request)
-            self.assertEqual((found["status"]["alive"], found["status"]["disks"]), (NAMES, reported))
+            self.assertEqual(
+                (found["status"]["alive"], found["status"]["disks"]), (NAMES, reported)
+            )
 
     def test_beyond_the_limit_is_an_error_that_names_it(self):
         for tells_length in (True, False):
