@@ -1,11 +1,11 @@
 /**
  * Ships a commit of the realistic daemon to a fleet in the team's shape: 28 hosts with nine voters, 80 ms away.
  *
- *   npm run bench -- rollout CHECKOUT
+ *   npm run bench -- rollout [CHECKOUT]
  *
- * CHECKOUT has a release since 0.9.0 with its node_modules. That release installs the fleet with this version's default
- * settings, and deploys. This version then upgrades the fleet, which must restart no daemon, and deploys too. pyinfra
- * restarts the voters in the same groups. No run has the canary's soak. The results go into docs/reference/performance.md.
+ * The fleet has the default settings, and pyinfra restarts the voters in the same groups. No run has the canary's soak.
+ * CHECKOUT has a release since 0.9.0 with its node_modules. That release then installs the fleet and deploys first, and
+ * the upgrade to this version must restart no daemon. The results go into docs/reference/performance.md.
  */
 
 import { execFileSync } from "node:child_process";
@@ -57,29 +57,34 @@ async function upgrade(bench: BenchLab, cli: string): Promise<void> {
   say("the upgrade has restarted no daemon");
 }
 
-async function compare(checkout: string): Promise<void> {
-  const [tools, cli] = [await installTools(), await ensurePulumi(silent)];
-  // A checkout bundles its CLI at the first start after an edit, which an installed package never does.
-  for (const root of [checkout, projectRoot()])
-    execFileSync(process.execPath, [join(root, "bin", "fleet.js"), "--version"]);
+/** Lets an earlier release deploy, and then upgrades its fleet. */
+async function shipEarlier(bench: BenchLab, cli: string, checkout: string): Promise<Shipped> {
   const { version } = JSON.parse(readFileSync(join(checkout, "package.json"), "utf8")) as {
     version: string;
   };
+  const shipped = await ship(bench, deployOf(version), fleetDeploy(bench, cli, checkout));
+  await upgrade(bench, cli);
+  return shipped;
+}
+
+async function compare(checkout: string | undefined): Promise<void> {
+  const [tools, cli] = [await installTools(), await ensurePulumi(silent)];
+  // A checkout bundles its CLI at the first start after an edit, which an installed package never does.
+  for (const root of [checkout ?? [], projectRoot()].flat())
+    execFileSync(process.execPath, [join(root, "bin", "fleet.js"), "--version"]);
   const folder = mkdtempSync(join(tmpdir(), "bench-rollout-"));
   const bench = await startLab(folder, SHAPE.hosts, "systemd", SHAPE.voters);
   try {
     await useRepository(bench);
     await useRealisticDaemon(bench);
-    spellOutDefaults(bench);
+    if (checkout) spellOutDefaults(bench);
     await measure(bench.lab, ours(bench, cli, { checkout }).apply());
-    say("the earlier release has installed the fleet");
+    say("the fleet is installed");
     await withLatency(bench.lab, SHAPE.latency, async () => {
-      const earlier = await ship(bench, deployOf(version), fleetDeploy(bench, cli, checkout));
-      await upgrade(bench, cli);
+      const earlier = checkout ? [await shipEarlier(bench, cli, checkout)] : [];
       const own = await ship(bench, deployOf(VERSION), fleetDeploy(bench, cli));
-      say(`this version / earlier release: ${(own.seconds / earlier.seconds).toFixed(2)}`);
       const other = await ship(bench, "pyinfra", pyinfra(bench, tools, GROUP));
-      await writeSection([own, earlier, other]);
+      await writeSection([own, ...earlier, other]);
     });
   } finally {
     await bench.lab.down();
@@ -88,7 +93,7 @@ async function compare(checkout: string): Promise<void> {
 }
 
 const [checkout] = process.argv.slice(2);
-if (checkout === undefined || checkout.startsWith("-")) {
-  process.stderr.write("usage: npm run bench -- rollout CHECKOUT\n");
+if (checkout?.startsWith("-")) {
+  process.stderr.write("usage: npm run bench -- rollout [CHECKOUT]\n");
   process.exitCode = 2;
-} else void compare(resolve(checkout));
+} else void compare(checkout && resolve(checkout));

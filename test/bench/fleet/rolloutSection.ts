@@ -9,7 +9,7 @@ export interface Shipped {
   readonly memory: number;
 }
 
-const METHOD = `\`npm run bench -- rollout CHECKOUT\` ships one commit with each tool, in turns on the same 28 lab hosts. Nine are voters, which restart three at a time, and the round trip is 80 ms. \`CHECKOUT\` has the earlier version. These are single runs. \`fleet deploy\` depends more on the cores' speed than pyinfra does, so their ratio varies.
+const METHOD = `\`npm run bench -- rollout\` ships one commit with each tool, in turns on the same 28 lab hosts. Nine are voters, which restart three at a time, and the round trip is 80 ms. These are single runs. \`fleet deploy\` depends more on the cores' speed than pyinfra does, so their ratio varies.
 
 This daemon imports 400 more sources, waits 3 s before it listens, and is killed 20 s after SIGTERM (the default of \`p2p:stopSeconds\`). Its sources have 0.5 MB, and the real ones 11 MB. The wait for the leader's first claim is not counted.`;
 
