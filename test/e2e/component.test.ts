@@ -223,9 +223,17 @@ describe("the component, with hosts that cannot be logged in to", () => {
     const component = `new Fleet("prod", Fleet.stackSettings(), {
       parent: new pulumi.ComponentResource("team:index:Platform", "team") });`;
     stack.program(component);
-    expect(await stack.changes()).toEqual(["create Platform team", "create Fleet prod"]);
+    // The stored inputs of that release may have secrets, so the first run overwrites them.
+    const overwritten = ["h1-activate", "h1-prepare", "h2-activate", "h2-prepare"];
+    expect((await stack.changes()).sort()).toEqual([
+      "create Fleet prod",
+      "create Platform team",
+      ...overwritten.map((name) => `update Command ${name}`),
+    ]);
     stack.program('module.exports = require("p2p-fleet");');
-    expect(await stack.mustUp()).toMatch(/Resources:\n\s+\+ 1 created\n\s+\d+ unchanged/);
+    expect(await stack.mustUp()).toMatch(
+      /Resources:\n\s+\+ 1 created\n\s+~ 4 updated\n\s+5 changes/,
+    );
     stack.program(component);
     expect(await stack.mustUp()).toMatch(/Resources:\n\s+\+ 1 created\n\s+\d+ unchanged/);
     expect(await stack.changes()).toEqual([]);
