@@ -68,8 +68,11 @@ function machineSeconds(): number {
   return times.reduce((sum, { user, nice, sys, irq }) => sum + user + nice + sys + irq, 0) / 1000;
 }
 
-/** Share of the cores that hosts without work take at most, and milliseconds of one look and of the longest wait. */
-const QUIET = { share: 0.05, look: 2000, limit: 120_000 };
+/**
+ * Share of the cores that hosts without work take at most, and milliseconds of one look and of the longest wait. The
+ * forwarders of 50 hosts keep checking their paths, which takes up to a quarter of two cores.
+ */
+const QUIET = { share: 0.3, look: 2000, limit: 120_000 };
 
 /** Waits until the hosts take next to nothing of the cores, as if other machines did their work. */
 export async function settled(lab: Lab): Promise<void> {
