@@ -108,8 +108,10 @@ describe("without that setting", () => {
     stack.hosts.run = () =>
       Promise.resolve({ ok: true, milliseconds: 1, stdout: "", stderr: "", code: SUDO_REFUSED });
     await withSharedSecret(stack);
-    // In the last run, its peers have seen the Mac run.
-    Object.assign(stack.outputs.hosts?.["h1"] ?? {}, { state: "healthy", deployed: undefined });
+    // In the last run, its peers have seen the Mac run, and its folder had the shared secret.
+    const mac = stack.outputs.hosts?.["h1"];
+    const folder = { ...mac?.folder, digest: "of the earlier release" };
+    Object.assign(mac ?? {}, { state: "healthy", deployed: undefined, folder });
     stack.hosts.faults.set("h5", "no SSH");
     const { recap, said } = await stack.up();
     expect(certified(stack)).toEqual(["h2", "h3", "h4"]);
