@@ -20,6 +20,8 @@ ADVERTISED_EVERY_CYCLES = 4
 FAILURES_BEFORE_REDIAL = 3
 # Configured peers are asked for their peers once a minute, whether or not they accept heartbeats.
 SEEDS_EVERY_CYCLES = 4
+# A node without peers tries again this often, however long the heartbeats' interval is.
+ISOLATED_SECONDS = 15
 
 
 class Heartbeat:
@@ -55,7 +57,13 @@ class Heartbeat:
                 LOG.error(
                     "heartbeat cycle aborted: %s: %s", type(error).__name__, error
                 )
-            await asyncio.sleep(self._settings.heartbeat_interval)
+            await self._pause()
+
+    async def _pause(self) -> None:
+        interval = self._settings.heartbeat_interval
+        await asyncio.sleep(min(interval, ISOLATED_SECONDS))
+        if interval > ISOLATED_SECONDS and self._members.alive():
+            await asyncio.sleep(interval - ISOLATED_SECONDS)
 
     async def run_gossip(self) -> None:
         """Gossips with some alive peers for ever."""
