@@ -163,8 +163,8 @@ Run times of ${LABEL}, with its default settings and the Pulumi CLI, beside othe
 
 ## Method
 
-- The controller and all lab hosts share one machine, and the hosts run systemd. All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`.
-- Real daemons do not use the controller's cores. So the lab's daemons call each other less often, and a run starts when they are idle. The quick daemon stops at once.
+- The controller and all lab hosts share one machine, and the hosts run systemd. All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`. pyinfra checks each of p2p-fleet's files singly.
+- Real daemons do not use the controller's cores. So the lab's daemons call each other less often, and a run starts when they are idle. The forwarders keep checking their paths. The quick daemon stops at once.
 - For a new commit, every host fetches from a repository on its own disk. Both tools restart one worker first, then the five voters one at a time and the workers eight at a time. p2p-fleet restarts workers during the voters' turns, and pyinfra after them.
 - pyinfra's script only fetches, checks out, restarts and waits for an answer. It has no probe, no check of the quorum or of running training, and no rollback, and a failed canary does not stop it.
 - The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet deploy\` makes a preview first. No row has the canary's soak, which by default adds 60 s.
