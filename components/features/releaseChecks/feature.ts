@@ -60,7 +60,10 @@ export const releaseChecksFeature: Feature = (start) => {
     },
     notices: () => notices,
     steps: () => steps,
-    outputs: (end) => Promise.resolve({ verdicts: verdictsAfter(end) }),
+    outputs(end) {
+      const [verdicts, pinned] = [verdictsAfter(end), start.config.source?.commit];
+      return Promise.resolve({ verdicts: verdicts && { ...verdicts, ...(pinned && { pinned }) } });
+    },
   });
 };
 

@@ -18,5 +18,6 @@ const verdict = z.object({
 export const verdictsState = z.object({
   code: z.array(verdict),
   rollbacks: texts.describe("The times of the rollbacks that are accounted for."),
+  pinned: text.optional().describe("The commit that the last run had. Added in 0.14.0."),
 });
 export type VerdictsState = Stored<typeof verdictsState>;

@@ -43,6 +43,13 @@ describe("a rollback after a canary has rejected a commit", () => {
     expect(onVoter()).toBe(1);
   });
 
+  it("still asks after a run on one voter, which has no canary", async () => {
+    const { pin } = world.project;
+    await typeAll(world, pinned(world, "crashing"), "up --yes --limit h2");
+    world.project.pin = pin;
+    expect([(await world.type(["rollback"])).code, onVoter()]).toEqual([2, 2]);
+  });
+
   it("takes the last deploy back once a run has confirmed the old pin", async () => {
     await typeAll(world, deployOf(world, "crashing"), "rollback");
     expect(onVoter()).toBe(1);
