@@ -27,7 +27,7 @@ import { ACCESS_TOKEN } from "../part";
 import { type Kind, type KnownObjects } from "../stateEntries";
 import { type FoundAccess, namesOf, tokensOf } from "../survey";
 import { type Guards, accessResourceKey, type ServiceToken, TunnelAccess } from "./access";
-import { reportProblem } from "./ownership";
+import { reportProblem } from "./problems";
 
 export interface GuardArgs {
   readonly accountId: string;

@@ -7,7 +7,7 @@ import { type RememberedTunnel } from "../../../fleet/state/tunnels";
 import { CloudflareApi } from "../api";
 import { CLOUDFLARE_SETTINGS, type CloudflareSetting, cloudflareCredentials } from "../credentials";
 import { CloudflareError } from "../http";
-import { messageOf, reportProblem } from "./ownership";
+import { messageOf, reportProblem } from "./problems";
 
 /** Returns a client with the Cloudflare provider's credentials; null if there are none. */
 export async function cloudflareApi(scope: Scope): Promise<CloudflareApi | null> {

@@ -28,7 +28,8 @@ import { contentDigest } from "../token";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
 import { changesAccount } from "./move";
-import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
+import { type TunnelOwnership } from "./ownership";
+import { messageOf, reportProblem } from "./problems";
 
 /** Provides the service token for the fleet's DNS names, and says which of them Access protects. */
 export interface TunnelAccessControl {

@@ -15,7 +15,8 @@ import { KnownObjects, zonesOf } from "../stateEntries";
 import { existing, type CloudflareSurvey, hasConnector, namesOf, surveyAccount } from "../survey";
 import { cloudflareApi, deleteConnected, dropConnections } from "./connections";
 import { forget, stateEntries } from "./engineState";
-import { messageOf, reportProblem, storedIds } from "./ownership";
+import { storedIds } from "./ownership";
+import { messageOf, reportProblem } from "./problems";
 
 /** @param secret is the fleet's, or empty if it has left the settings too */
 export async function leaveCloudflare(

@@ -10,7 +10,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { DEFAULT_PORT } from "../../../../hosts/checkedInventory";
 import { ALLOW_CUT_OFF, isSet } from "../../../fleet/common/overrides";
 import { warn } from "../../../fleet/resources/previewLog";
-import { failRun, noteFailure } from "../../../fleet/resources/stackRun";
 import { adoptionOf } from "../../../fleet/settings/features/tunnels";
 import { nodeOfKey, type RememberedTunnel, type TunnelState } from "../../../fleet/state/tunnels";
 import { type FoundRecord, type FoundTunnel } from "../api";
@@ -43,6 +42,7 @@ import {
 } from "../survey";
 import { type Holders, whyTaken } from "../takenNames";
 import { zoneCaveat, zoneObstacle } from "../zone";
+import { messageOf } from "./problems";
 
 export class TunnelOwnership {
   /** undefined if the account could not be read. */
@@ -304,20 +304,4 @@ function isHostAddress({ plan }: TunnelsArgs, hostname: string): boolean {
 function resourceKey(kind: "tunnel" | "record", key: string): ResourceKey {
   const { type, name } = componentOf(key);
   return { kind, parent: type, base: `${name}-${kind}` };
-}
-
-/** Reports an error, which also keeps the engine from deleting what could not be checked; in a preview a warning. */
-export function reportProblem(problem: string): void {
-  const text = `p2p:cloudflare: ${problem}`;
-  if (pulumi.runtime.isDryRun()) {
-    void pulumi.log.warn(text);
-    return;
-  }
-  void pulumi.log.error(text);
-  noteFailure(text);
-  failRun();
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

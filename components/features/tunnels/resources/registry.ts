@@ -24,7 +24,8 @@ import { specOf, type TunnelSpec } from "../spec";
 import { recordComment, type WantedTunnel } from "../survey";
 import { contentDigest, tunnelSecret, tunnelToken } from "../token";
 import { refusePlan, warnOfLimits } from "./limits";
-import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
+import { type TunnelOwnership } from "./ownership";
+import { messageOf, reportProblem } from "./problems";
 import { Tunnel, type TunnelArgs } from "./tunnel";
 import { TunnelMaker } from "./tunnelMaker";
 

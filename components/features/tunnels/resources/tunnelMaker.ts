@@ -20,7 +20,8 @@ import { type Registration } from "../stateEntries";
 import { hasConnector, recordComment, type CloudflareSurvey, type WantedTunnel } from "../survey";
 import { contentDigest, secretInToken, tunnelSecret } from "../token";
 import { changesAccount } from "./move";
-import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
+import { type TunnelOwnership } from "./ownership";
+import { messageOf, reportProblem } from "./problems";
 
 export class TunnelMaker {
   /** The secrets of tunnels whose rotation waits for a complete run, by key. */

@@ -32,7 +32,8 @@ import { type TunnelAccessControl } from "./fleetAccess";
 import { closeLeftovers } from "./leftovers";
 import { missingUrls } from "./missingNames";
 import { checkMove } from "./move";
-import { reportProblem, TunnelOwnership } from "./ownership";
+import { TunnelOwnership } from "./ownership";
+import { reportProblem } from "./problems";
 import { TunnelRegistry } from "./registry";
 import { accessControl } from "./sharedAccess";
 
