@@ -6,6 +6,9 @@ const ASCII = /^[ -~]*$/;
 const COLOUR = /(\u001b\[[0-9;]*m)/;
 const NARROWEST = 8;
 
+/** The width of text whose screen is not known, as in Pulumi's log. */
+export const LOG_WIDTH = 96;
+
 /** Returns the columns that a line takes: two for a wide character, and none for a colour code. */
 export function columnsOf(line: string): number {
   return ASCII.test(line) ? line.length : stringWidth(line);

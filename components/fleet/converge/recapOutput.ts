@@ -2,7 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
-import { wrap } from "../../shared/columns";
+import { LOG_WIDTH, wrap } from "../../shared/columns";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { counted } from "../common/amounts";
@@ -23,7 +23,6 @@ import { stackRun } from "../resources/stackRun";
 import { type CommonOutputs, type RunStart } from "../run/hooks";
 
 /** The recap has this fixed number of columns, because the program does not know the terminal's width. */
-const WIDTH = 96;
 const SHOWN_ITEMS = 8;
 
 /** Writes the recap to the file that `fleet up` has named. Without one, or with several fleets, it is logged. */
@@ -38,11 +37,11 @@ export function writeRecap(recap: RunRecap, outputs: CommonOutputs, start: RunSt
   const shown = isRunByFleet() ? recapWithFlags(recap) : { ...recap, conditions };
   const details = wantsDetails();
   const lines = pulumi.runtime.isDryRun()
-    ? [renderRun(shown, WIDTH, PULUMI, details)]
+    ? [renderRun(shown, LOG_WIDTH, PULUMI, details)]
     : [
-        withDetailsVariable(recapLines(shown, WIDTH, PULUMI, details).join("\n")),
+        withDetailsVariable(recapLines(shown, LOG_WIDTH, PULUMI, details).join("\n")),
         ...outputLines(outputs, start),
-        ...nextLines(shown, WIDTH, PULUMI, details),
+        ...nextLines(shown, LOG_WIDTH, PULUMI, details),
       ];
   void pulumi.log.info(lines.join("\n"), isOnly ? undefined : start.config.scope.parent);
 }
@@ -77,6 +76,6 @@ function outputLines(
   ];
   return [
     "From the outputs (npx fleet outputs prints all):",
-    ...lines.flatMap((line) => wrap(line, WIDTH, "  ", "    ")),
+    ...lines.flatMap((line) => wrap(line, LOG_WIDTH, "  ", "    ")),
   ];
 }

@@ -8,6 +8,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Finding } from "../../../../hosts/finding";
 import { locateReport } from "../../../../hosts/inventory";
+import { LOG_WIDTH } from "../../../shared/columns";
 import { findingLine } from "../../common/findings";
 import { condition } from "../../conditions/catalogue";
 import { notice } from "../../conditions/notice";
@@ -34,8 +35,6 @@ const NO_LEADER_NAMED = condition({
     covers: { codes: [NO_SINGLE_LEADER.code] },
   }),
 });
-
-const WIDTH = 96;
 
 /** It comes before all features that register a resource or ask an API, so a refused run changes nothing. */
 export const leaderGuardFeature: Feature = (start) => {
@@ -86,7 +85,7 @@ function refuse(leader: string, mistakes: readonly Finding[], start: RunStart): 
     [
       `Fleet: red (${leader} would lose the lead by a mistake in the inventory, so no host is changed)`,
       ...mistakes.map((mistake) => `  ${findingLine(mistake)}`),
-      ...renderNext([step], asText(WIDTH)),
+      ...renderNext([step], asText(LOG_WIDTH)),
     ].join("\n"),
   );
 }
