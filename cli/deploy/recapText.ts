@@ -9,7 +9,7 @@ import { type RunRecap } from "../../components/fleet/report/commits";
 import { lightOf } from "../../components/fleet/report/report";
 import { describeTimes } from "../../components/fleet/run/progress";
 import { wrap } from "../../components/shared/columns";
-import { hostList } from "../../components/shared/hostList";
+import { hostList, notAllNamed } from "../../components/shared/hostList";
 import { type MacResult } from "../shared/mac/turn";
 import { type Deployment, type Ending, hasArrived, hostsOn } from "./deployment";
 import { omitsHosts, problemsOf, short, titleOf } from "./lines";
@@ -47,7 +47,7 @@ export function renderEnding(
 }
 
 const allHostsLines = ({ stack }: Deployment): string[] => [
-  "Not every host is named. To see all:",
+  notAllNamed("the next command shows all"),
   `  ${DETAILS_VARIABLE}=1 ${commandLine({ stack }, "outputs", "--format", "recap")}`,
 ];
 

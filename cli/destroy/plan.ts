@@ -22,6 +22,8 @@ export interface DestroyPlan {
   readonly uninstall: readonly string[];
   /** The Macs from which their installer removes it. */
   readonly macs: readonly string[];
+  /** What hosts lose for good, such as the jobs that end. */
+  readonly losses: readonly HostsWithReason[];
   /** The stack's resources outside the hosts, counted by type. */
   readonly resources: Readonly<Record<string, number>>;
   readonly dnsNames: readonly string[];
@@ -100,6 +102,9 @@ export function planDestroy(
       .flatMap((group) => (group.kind === "planned" || goesLast(group) ? group.hosts : []))
       .sort(),
     macs,
+    losses: (recap.plan?.entries ?? []).flatMap(({ section, hosts, text }) =>
+      section === "irreversible" && hosts.length > 0 ? { hosts, why: text } : [],
+    ),
     resources: Object.fromEntries(counts),
     dnsNames: deleted
       .flatMap(({ type, inputs }) => (type === RECORD_TYPE ? String(inputs?.["name"]) : []))

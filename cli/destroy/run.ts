@@ -12,7 +12,6 @@ import {
 } from "../../components/fleet/common/overrides";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
-import { type RunRecap } from "../../components/fleet/report/commits";
 import { wasDeployed } from "../../components/fleet/run/dropped";
 import { type Division } from "../../components/fleet/run/shard/parts";
 import { MAX_DRAIN } from "../../components/fleet/settings/rollout";
@@ -63,8 +62,6 @@ interface Ending {
 
 interface Work {
   readonly plan: DestroyPlan;
-  /** The preview from which the plan was made. */
-  readonly recap: RunRecap;
   readonly scope: SearchScope;
   /** The Macs that are uninstalled already. */
   readonly clean: readonly string[];
@@ -137,7 +134,7 @@ class Destruction {
     const drained = hasToWait ? leaving.filter((name) => wasDeployed(hosts[name])) : [];
     // An earlier attempt has uninstalled that Mac only after its wait.
     const mayBeDrained = clean.includes(scope.plan.coordinator ?? "") ? leaving : drained;
-    const ending = await this.carryOut({ plan, recap, scope, drained, mayBeDrained, clean }, state);
+    const ending = await this.carryOut({ plan, scope, drained, mayBeDrained, clean }, state);
     const { code, destroyed = false, left: { stays, failures } = plan } = ending;
     if (options.json) printJson({ stack, ...plan, stays, failures, destroyed });
     return code;
@@ -180,11 +177,8 @@ class Destruction {
   }
 
   /** Prints the plan, and returns it with only the obstacles that the command does not wait for. */
-  private showPlan({ plan, recap, scope: { settings }, drained }: Work): DestroyPlan {
-    this.say(
-      ...goingLines(plan, recap.plan?.entries ?? [], settings),
-      ...stayingLines(plan, settings),
-    );
+  private showPlan({ plan, scope: { settings }, drained }: Work): DestroyPlan {
+    this.say(...goingLines(plan, settings), ...stayingLines(plan, settings));
     const trainers = trainersIn(plan);
     if (trainers.length === 0 || !isSet(WAIT_FOR_JOBS)) return plan;
     this.say(waitLine(trainers, drained.length > 0));

@@ -1,7 +1,6 @@
 /** Renders the screens of `fleet destroy`. Pure. */
 
 import { plural } from "../../components/fleet/common/amounts";
-import { type PlanEntry } from "../../components/fleet/common/planTypes";
 import { foldRows } from "../../components/fleet/report/foldRecap";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { hostList, isCut, LARGE_FLEET } from "../../components/shared/hostList";
@@ -22,23 +21,21 @@ const NOUNS: Readonly<Record<string, string>> = {
 const listed = (names: readonly string[], shown = SHOWN): string =>
   `${hostList(names, shown)}${isCut(names, shown) ? " (--json lists all)" : ""}`;
 
+const listedIfMany = (names: readonly string[]): string =>
+  listed(names, names.length > LARGE_FLEET ? SHOWN : Infinity);
+
 const section = (title: string, items: readonly string[]): string[] =>
   items.length === 0 ? [] : [`${title}:`, ...items.map((item) => `  ${item}`)];
 
-/** @param entries are those of the uninstall's plan, which also names the jobs that end */
 export function goingLines(
-  { macs, resources, dnsNames }: DestroyPlan,
-  entries: readonly PlanEntry[],
+  { macs, losses, resources, dnsNames }: DestroyPlan,
   { tailnet }: FleetSettings,
 ): string[] {
   const objects = Object.entries(resources).map(([type, count]) => {
     const noun = NOUNS[type.split(":").at(-1) ?? ""];
     return noun ? plural(count, noun) : `${count} of ${type}`;
   });
-  const onHosts = foldRows(
-    entries.filter(({ section: where, hosts }) => where === "irreversible" && hosts.length > 0),
-    "text",
-  ).map(({ hosts, text }) => `${listed(hosts)}: ${text}`);
+  const onHosts = foldRows(losses, "why").map(({ hosts, why }) => `${listedIfMany(hosts)}: ${why}`);
   return section("This goes, and cannot be undone", [
     ...macs.map((name) => `${name}: uninstall by its installer, which may ask for sudo's password`),
     ...onHosts,
@@ -57,8 +54,7 @@ export function stayingLines(
   return section("This stays", [
     "the machines, with their checkouts, games and models; rented ones still cost money",
     ...foldRows(untouched, "why").map(
-      ({ hosts, why }) =>
-        `whatever runs on ${listed(hosts, hosts.length > LARGE_FLEET ? SHOWN : Infinity)} (${why})`,
+      ({ hosts, why }) => `whatever runs on ${listedIfMany(hosts)} (${why})`,
     ),
     ...stays,
     ...(tailnet ? ["your own rules in the tailnet's policy, and your own devices"] : []),

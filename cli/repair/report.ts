@@ -12,7 +12,7 @@ import { HOST_KEY_CHANGED } from "../../components/fleet/conditions/probe";
 import { foldRows } from "../../components/fleet/report/foldRecap";
 import { type Recap } from "../../components/fleet/report/report";
 import { shortDigest } from "../../components/host/digest";
-import { hostList, isCut } from "../../components/shared/hostList";
+import { hostList, isCut, notAllNamed } from "../../components/shared/hostList";
 import { type Fetched } from "./fetch";
 
 export interface HostGroup {
@@ -40,7 +40,7 @@ export interface PassReport {
 }
 
 const SHOWN = 8;
-const NOT_ALL_NAMED = "Not every host is named (--json lists all).";
+const NOT_ALL_NAMED = notAllNamed("--json lists all");
 const FAULTS: readonly OutcomeKind[] = ["failed", "held", "blocked", "untrusted"];
 const WAITING: readonly OutcomeKind[] = ["deferred", "unreachable", "isolated"];
 

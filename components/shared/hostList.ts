@@ -2,7 +2,16 @@
 export const LARGE_FLEET = 50;
 
 /** Returns whether `hostList` leaves names out. "and 1 more" is no shorter than the name. */
-export const isCut = (hosts: readonly string[], shown: number): boolean => hosts.length > shown + 1;
+export function isCut(
+  hosts: readonly string[],
+  shown: number,
+  kept: readonly string[] = [],
+): boolean {
+  return hosts.length > Math.max(shown, hosts.filter((host) => kept.includes(host)).length) + 1;
+}
+
+/** Returns the line below a screen whose lists are cut. */
+export const notAllNamed = (remedy: string): string => `Not every host is named (${remedy}).`;
 
 /**
  * Lists some names, and says how many more there are.
@@ -13,9 +22,9 @@ export function hostList(
   shown: number,
   kept: readonly string[] = [],
 ): string {
+  if (!isCut(hosts, shown, kept)) return hosts.join(", ");
   const first = hosts.filter((host) => kept.includes(host));
   const count = Math.max(shown, first.length);
-  if (!isCut(hosts, count)) return hosts.join(", ");
   const names = [...first, ...hosts.filter((host) => !kept.includes(host))].slice(0, count);
   return `${names.join(", ")} and ${hosts.length - count} more`;
 }

@@ -56,7 +56,7 @@ it.each([["restart", "*"], ["rollback"]])("shortens the plan of %s", async (...w
   expect(linesIn(screen)).toBeLessThan(30);
   expect(missingIn(screen).filter((name) => VOTERS.includes(name))).toEqual([]);
   expect(flat(screen)).toMatch(/its daemon is down.* 52 more.*will be deferred.* unreachable /);
-  expect(screen).toContain("Not every host is named: --dry-run --json lists all.");
+  expect(screen).toContain("Not every host is named (--dry-run --json lists all).");
 
   const report = JSON.parse(await run(...words, "--dry-run", "--json")) as OperationReport;
   expect(report.hosts.map(({ host }) => host)).toEqual([...WORKERS, ...VOTERS]);

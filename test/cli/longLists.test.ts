@@ -1,11 +1,12 @@
 /** Screens shorten long lists of hosts and merge similar rows, but never silently, and not on a small fleet. */
 
 import { type DestroyPlan } from "../../cli/destroy/plan";
-import { obstacleLines } from "../../cli/destroy/text";
+import { goingLines, obstacleLines } from "../../cli/destroy/text";
 import { renderReport, withoutRun } from "../../cli/repair/report";
 import { type HostResult, renderResults } from "../../cli/shared/restarts/results";
 import { type PlanEntry } from "../../components/fleet/common/planTypes";
 import { changeLines } from "../../components/fleet/plan/text";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { hostList } from "../../components/shared/hostList";
 
 const namesOf = (length: number) => Array.from({ length }, (_, index) => `w${100 + index}`);
@@ -30,9 +31,17 @@ describe("the table of a restart", () => {
 
   it("merges reasons that differ only in numbers beyond that", () => {
     expect(flat(table(450, "unreachable"))).toMatch(
-      /port 2100 is closed; similar .*444 more.* Not every host is named: --json lists all/,
+      /port 2100 is closed; similar .*444 more.* Not every host is named \(--json lists all/,
     );
     expect(namesIn(table(450, "unreachable"))).toEqual(namesOf(6));
+  });
+
+  it("does not say that hosts are left out of a row with nine voters", () => {
+    const results = namesOf(60).map((host, index): HostResult => {
+      return { host, outcome: index < 9 ? "held" : "failed", detail: "no quorum" };
+    });
+    expect(namesIn(renderResults(results, namesOf(9)))).toEqual(namesOf(60));
+    expect(renderResults(results, namesOf(9))).not.toContain("Not every");
   });
 
   it("keeps every failure's own error", () => {
@@ -91,9 +100,18 @@ describe("destroy and repair", () => {
       left: namesOf(count).map((host) => ({ hosts: [host], state: "held", detail: refusal(host) })),
     });
 
-  it.each([obstacles, pass])("give each of 17 hosts its own reason (%#)", (render) => {
-    expect(render(17).match(/port \d+/g)).toHaveLength(17);
-    expect(render(17)).not.toContain("--json");
+  it.each([obstacles, pass])("give each of 45 hosts its own reason (%#)", (render) => {
+    expect(render(45).match(/port \d+/g)).toHaveLength(45);
+    expect(render(45)).not.toContain("--json");
+  });
+
+  it("name every job that a destroy of 45 hosts ends, and every host that it uninstalls", () => {
+    const jobs = namesOf(45).map((host, index) => ({ hosts: [host], why: `job ${index} ends` }));
+    const losses = [...jobs, { hosts: namesOf(45), why: "uninstall" }];
+    const plan: Partial<DestroyPlan> = { macs: [], losses, resources: {}, dnsNames: [] };
+    const lines = goingLines(plan as DestroyPlan, {} as FleetSettings);
+    expect(lines).toContain("  w144: job 44 ends");
+    expect(lines).toContain(`  ${namesOf(45).join(", ")}: uninstall`);
   });
 
   it.each([obstacles, pass])("merge those of 200 hosts (%#)", (render) => {

@@ -7,7 +7,7 @@ import { describeFallback } from "../../../components/fleet/run/versions";
 import { type PhaseResult } from "../../../components/host/connector";
 import { wrap } from "../../../components/shared/columns";
 import { groupBy } from "../../../components/shared/groupBy";
-import { hostList, isCut, LARGE_FLEET } from "../../../components/shared/hostList";
+import { hostList, isCut, LARGE_FLEET, notAllNamed } from "../../../components/shared/hostList";
 import { renderTable } from "../terminal/table";
 import { colour, printJson, tableWidth } from "../terminal/terminal";
 import { type OperateOptions } from "./options";
@@ -88,9 +88,8 @@ const SHOWN_HOSTS = 12;
 /** A row of a large table names at most this many hosts, unless they have failed. */
 const SHOWN_OF_MANY = 6;
 
-const ALL_OF_PLAN = "Not every host is named: --dry-run --json lists all.";
-const ALL_OF_RESULTS =
-  "Not every host is named: --json lists all; fleet status --full has their states.";
+const ALL_OF_PLAN = notAllNamed("--dry-run --json lists all");
+const ALL_OF_RESULTS = notAllNamed("--json lists all; fleet status --full has their states");
 
 export const INTERRUPTED = 130;
 
@@ -161,7 +160,7 @@ export function renderResults(
         outcome === "planned" ? (planned ?? outcome) : paint(outcome),
         oneLine(isSame ? first.detail : shared(first)) + others,
       ];
-      return { row, isShortened: isCut(names, shown) };
+      return { row, isShortened: isCut(names, shown, voters) };
     },
   );
   const table = renderTable([header, ...groups.map(({ row }) => row)], tableWidth());

@@ -201,7 +201,7 @@ function nameHosts(hosts: readonly string[], { hosts: fleet, voters }: ChangePla
   const isMost = hosts.length + others.length === fleet.length && others.length < hosts.length / 2;
   const named = (names: readonly string[], start = "") => ({
     text: start + hostList(names, shown, voters),
-    isShortened: isCut(names, shown),
+    isShortened: isCut(names, shown, voters),
   });
   if (hosts.length <= SHOWN_HOSTS || !isMost) return named(hosts);
   return named(others, others.length === 0 ? `all ${hosts.length} hosts` : "all hosts except ");

@@ -1,16 +1,15 @@
 /** Shortens a recap for a screen: entries that differ only in names, numbers, addresses or digests are shown once. */
 
+import { LARGE_FLEET, notAllNamed } from "../../shared/hostList";
 import { type Recap } from "./report";
 
 /** This is appended to the text of the first of several similar entries. */
 export const ALIKE = "; similar on the others";
 
-const MOST_ROWS = 20;
-
 type Row<K extends string> = Readonly<Record<K, string>> & { readonly hosts: readonly string[] };
 
 /** This ends a plan or a recap of a large fleet. */
-export const NOT_ALL_NAMED = "Not every host is named (--details shows all).";
+export const NOT_ALL_NAMED = notAllNamed("--details shows all");
 
 /** Merges similar entries, and puts the largest first, in each list or kind of group that has more than `most`. */
 export function foldRecap(recap: Recap, most: number): Recap {
@@ -90,7 +89,7 @@ export function foldRows<K extends string, T extends Row<K>>(
 ): readonly T[] {
   return fold(
     rows,
-    MOST_ROWS,
+    LARGE_FLEET,
     (row) => `${kindOf(row)} ${row[key]}`,
     ([first], hosts) => ({ ...first, [key]: `${first[key]}${ALIKE}`, hosts }),
   );
