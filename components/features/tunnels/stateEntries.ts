@@ -183,11 +183,12 @@ export class KnownObjects {
   }
 
   private entriesOf({ kind, parent, base }: ResourceKey): StateEntry[] {
+    // The names come first, because this runs for every host, and taking all URNs apart is slow.
     return this.entries.filter(
       ({ urn, name }) =>
-        pathInFleet(urn).startsWith(`${parent}$${TYPES[kind]}::`) &&
         name.startsWith(base) &&
-        /^(-\d+)?$/.test(name.slice(base.length)),
+        /^(-\d+)?$/.test(name.slice(base.length)) &&
+        pathInFleet(urn).startsWith(`${parent}$${TYPES[kind]}::`),
     );
   }
 
