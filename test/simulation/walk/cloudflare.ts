@@ -55,11 +55,12 @@ export class Cloudflare {
 
   private connections(id: string): [object, object][] {
     const openedAt = new Date().toISOString();
+    const tunnel = this.tunnels.find((one) => one.id === id);
+    if (!tunnel) return [];
+    const token = tunnelToken(this.account.id, tunnel);
     return this.machines.flatMap((machine, number) => {
-      const tunnel = ["tunnel-token", "entry-token"]
-        .map((file) => this.tunnelOf(machine, file))
-        .find((one) => one?.id === id);
-      if (!tunnel || !machine.isOn) return [];
+      const tokens = ["tunnel-token", "entry-token"].map((file) => machine.secret(file)?.trim());
+      if (!tokens.includes(token) || !machine.isOn) return [];
       tunnel.activeAt ??= openedAt;
       return [0, 1, 2, 3].map((index): [object, object] => [
         { id: `${number}-${index}`, openedAt, originIp: "203.0.113.1", configure() {}, end() {} },
