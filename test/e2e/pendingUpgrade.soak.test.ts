@@ -7,7 +7,7 @@ import { describeUnless } from "../skip";
 import { REPOSITORY, serveRepository } from "./gitServer";
 import { JOB_SETTINGS, NotedJobs } from "./notedJobs";
 import { SETTINGS } from "./releasedFleet";
-import { HOSTS, ReleasedTailnet } from "./releasedTailnet";
+import { afterWayBack, HOSTS, ReleasedTailnet } from "./releasedTailnet";
 import { COMMIT_ALL, wayBack } from "./wayBack";
 
 const RELEASE = { version: "0.13.0", commit: "279fb5e1" };
@@ -102,9 +102,7 @@ describeUnless(why)(
       lab.configure({ "p2p:source": { repository: REPOSITORY, commit: first } });
       await lab.sh(rest.join("\n"));
       await lab.expectSettledOn(RELEASE.version);
-      // The older version starts our tailscaled with another port, and so restarts it on c2, as the manual allows.
-      const pids = [before.pids[0], expect.any(String), before.pids[2]];
-      expect(await lab.kept()).toEqual({ ...before, pids });
+      expect(await lab.kept()).toEqual(afterWayBack(before));
       expect(await jobs.after(TRAINER)).toBe("First");
       expect(
         JSON.parse(await lab.fleet.on(LEADER, "curl -s 127.0.0.1:8770/work/status")),

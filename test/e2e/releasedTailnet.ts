@@ -14,12 +14,17 @@ import { LabFleet } from "./labFleet";
 import { MeshLab } from "./meshLab";
 import { editYaml } from "./printedSteps";
 import { INVENTORY, SETTINGS } from "./releasedFleet";
-import { type LabDevice, tailnetFiles, TailnetLab } from "./tailnetLab";
+import { type LabDevice, type Standing, tailnetFiles, TailnetLab } from "./tailnetLab";
 import { TeamProject } from "./teamProject";
 import { type CloudflareState } from "./tunnelLab";
 import { writePrograms } from "./wayBack";
 
 export const HOSTS = ["h1", "c2", "x1"];
+
+/** An older version starts our tailscaled with another port, and so restarts it on c2, as the manual allows. */
+export function afterWayBack(before: Standing): object {
+  return { ...before, pids: [before.pids[0], expect.any(String), before.pids[2]] };
+}
 
 interface Start {
   /** Further keys of c2 in the inventory. */

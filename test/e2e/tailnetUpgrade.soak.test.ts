@@ -5,7 +5,7 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { hasCommit } from "../history";
 import { describeUnless } from "../skip";
 import { INVENTORY } from "./releasedFleet";
-import { HOSTS, ReleasedTailnet } from "./releasedTailnet";
+import { afterWayBack, HOSTS, ReleasedTailnet } from "./releasedTailnet";
 import { COMMIT_ALL, wayBack } from "./wayBack";
 
 const COMMITS = { "0.7.0": "28d37e62", "0.8.0": "88389df7", "0.9.0": "542777d1" };
@@ -39,7 +39,8 @@ describeUnless(why)("a tailnet of 0.7.0, which has tagged one of the team's devi
     await lab.joinByHand("h3");
     lab.project.edit(INVENTORY, ["hosts", "h3", "status"], "ready");
     await lab.up();
-    expect((await lab.tailnet.devices())["h3"]?.tags).toEqual([]);
+    const { h3 } = await lab.tailnet.devices();
+    expect([h3?.hostname, h3?.tags ?? []]).toEqual(["h3", []]);
   });
 
   it("leaves those devices logged in when it is uninstalled", async () => {
@@ -84,7 +85,7 @@ function thereAndBack(release: keyof typeof COMMITS, refusal?: string): void {
     if (refusal) await expect(lab.sh(rest.at(-1) ?? "")).rejects.toThrow(refusal);
     await lab.sh(rest.join("\n"));
     await lab.expectSettledOn(release);
-    expect(await lab.kept()).toEqual(before);
+    expect(await lab.kept()).toEqual(afterWayBack(before));
   });
 }
 
