@@ -18,8 +18,11 @@ const LIMITS = {
   calls: 1200,
 } as const;
 
-/** One new tunnel takes this many requests: creating and importing the tunnel and its record, and setting its rules. */
-const CALLS_TO_MAKE = 5;
+/**
+ * One new tunnel takes this many requests: creating and importing the tunnel and its record, the update after the
+ * import, and setting its rules.
+ */
+const CALLS_TO_MAKE = 6;
 
 export interface TunnelCounts {
   readonly nodes: number;

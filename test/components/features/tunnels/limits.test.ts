@@ -13,14 +13,18 @@ const counts = (nodes: number, more = {}) => ({
 });
 
 describe("limitWarnings", () => {
-  it.each([0, 1, 45, 200])("are empty for %d nodes", (nodes) => {
+  it.each([0, 1, 45, 190])("are empty for %d nodes", (nodes) => {
     expect(limitWarnings(counts(nodes))).toEqual([]);
+  });
+
+  it("name the API's limit for 200 new tunnels, which the lab's API refuses", () => {
+    expect(limitWarnings(counts(200))).toEqual([expect.stringContaining("1248 calls")]);
   });
 
   it("name the API's limit for 500 nodes", () => {
     expect(limitWarnings(counts(500, { toMake: 0 }))).toEqual([]);
     expect(limitWarnings(counts(500))).toEqual([
-      "this run takes some 2607 calls, and Cloudflare allows 1200 in five minutes: add hosts in several runs, or expect this run to wait and a second one to be needed",
+      "this run takes some 3108 calls, and Cloudflare allows 1200 in five minutes: add hosts in several runs, or expect this run to wait and a second one to be needed",
     ]);
   });
 
