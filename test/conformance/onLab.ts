@@ -36,7 +36,8 @@ const LIFE: readonly Step[] = [
 function steady(value: unknown): unknown {
   const text = JSON.stringify(value ?? null)
     .replace(/\d{4}-\d\d-\d\d(T[\d:.]+Z| \d\d:\d\d UTC)/g, "TIME")
-    .replace(/\d+(\.\d+)? ?(ms|s|min|seconds|minutes)\b/g, "DURATION");
+    .replace(/\d+(\.\d+)? ?(ms|s|min|seconds|minutes)\b/g, "DURATION")
+    .replace(/"serial":\d{10}/g, '"serial":"TIME"');
   return JSON.parse(text) as unknown;
 }
 
@@ -74,6 +75,8 @@ export async function compareOnLab(): Promise<Comparison> {
   });
   try {
     await fleet.stopQuickly(hosts);
+    // The only voter has to restart for the new relay.
+    fleet.environment = { P2P_ALLOW_QUORUM_LOSS: "true" };
     const real = await observe(fleet);
     const embedded = await fleet.onEmbedded(() => observe(fleet));
     const exitCodes = (side: readonly Seen[]) => side.map(({ exitCode }) => exitCode).join(" ");

@@ -62,9 +62,10 @@ onLab("the leader", () => {
     return async (to) => {
       expect(await fleet.startTimes(["h2"])).toEqual(started);
       await fleet.on("h2", `kill -USR1 ${pid}`);
-      const sumOn = (host: string, path: string) =>
-        eventually(() => inCheckout(host, `cksum < ${path}`), 500);
-      expect(await sumOn(to, `data/candidates/h2/${model}`)).toBe(await sumOn("h2", model));
+      // The copier makes no second copy if the leader's daemon has fetched the model first.
+      const sum = `{ cksum < data/candidates/h2/${model} || cksum < ${model}; }`;
+      const sumOn = (host: string) => eventually(() => inCheckout(host, sum), 500);
+      expect(await sumOn(to)).toBe(await sumOn("h2"));
     };
   }
 

@@ -2,7 +2,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { run } from "../../lab/fleet/run";
-import { until } from "../../lab/fleet/until";
 import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
@@ -116,18 +115,10 @@ onLab("machines that come and go", () => {
     expect(await standing()).toEqual(before);
   });
 
-  it("removes a machine that no longer exists: no host dials it, and only its device is left for fleet orphans", async () => {
+  it("removes a machine that no longer exists: no daemon restarts, and its tunnel, name and device go", async () => {
     await fleet.lab.break("h3", "off");
     fleet.edit(["hosts", "h3"], undefined);
     expect(await restartedBy(["h1", "h2", "h4"])).toEqual([]);
-    const isAlone = async () => {
-      const { devices, ...rest } = await standing();
-      expect(rest).toEqual({
-        tunnels: 4,
-        records: ["h1", "h2", "h4"].map((node) => `${node}.${ZONE}`),
-      });
-      return devices.join() === "h1,h2,h3,h4";
-    };
-    expect(await until(isAlone, 10_000)).toBe(true);
+    expect(await standing()).toEqual(of("h1", "h2", "h4"));
   });
 });

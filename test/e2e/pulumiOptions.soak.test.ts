@@ -89,6 +89,7 @@ onLab("Pulumi's options", () => {
   });
 
   it("destroys the stack only after the uninstall", async () => {
+    await fleet.mustUp();
     expect((await fleet.pulumi("destroy", "--yes", "--run-program")).code).not.toBe(0);
     expect(await service()).toBe("active");
     fleet.configure("p2p:state", "absent");
