@@ -22,7 +22,6 @@ import { nextLines, recapLines } from "../report/text";
 import { stackRun } from "../resources/stackRun";
 import { type CommonOutputs, type RunStart } from "../run/hooks";
 
-/** The recap has this fixed number of columns, because the program does not know the terminal's width. */
 const SHOWN_ITEMS = 8;
 
 /** Writes the recap to the file that `fleet up` has named. Without one, or with several fleets, it is logged. */
