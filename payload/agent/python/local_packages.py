@@ -56,19 +56,25 @@ def named_by(line: str, folder: str) -> Iterator[Package]:
         yield Package(path, "editable" if found["editable"] else "named")
 
 
-def staged(lines: list[str], ai_service: str) -> list[str]:
-    """Makes absolute paths into the checkout name the files of the staged commit, if it has all."""
+def staged_checkout(ai_service: str) -> str | None:
+    """Returns the top folder of the checkout, if all files of a fetched commit are staged."""
     top = ai_service
     while not os.path.lexists(f"{NEXT_SOURCE}{top}/.git"):
         if top == os.path.dirname(top):
-            return lines
+            return None
         top = os.path.dirname(top)
-    return [with_staged_path(line, top) for line in lines]
+    return top
 
 
-def with_staged_path(line: str, top: str) -> str:
-    found = LINE.match(line, len(line) - len(requirements.unconstrained(line)))
-    if not found or not (os.path.normpath(path_in(found)) + "/").startswith(top + "/"):
+def staged_path(path: str, top: str | None) -> str:
+    """Makes an absolute path into the checkout `top` name the file of the staged commit."""
+    is_inside = top is not None and (os.path.normpath(path) + "/").startswith(top + "/")
+    return NEXT_SOURCE + path if is_inside else path
+
+
+def with_staged_path(line: str, top: str | None) -> str:
+    found = top and LINE.match(line, len(line) - len(requirements.unconstrained(line)))
+    if not found or staged_path(path_in(found), top) == path_in(found):
         return line
     return str(line[: found.start("path")] + NEXT_SOURCE + line[found.start("path") :])
 

@@ -74,7 +74,8 @@ def install_requirements(
     wanted: runtime.Wanted, asked: requirements.Requirements, mirror: str | None
 ) -> None:
     lines = wanted.pip_lines(asked)
-    file = asked.file if asked.file and lines == asked.lines else write_lines(lines, wanted)
+    is_as_written = lines == asked.lines and not asked.is_redirected
+    file = asked.file if asked.file and is_as_written else write_lines(lines, wanted)
     cwd = wanted.pip_folder(asked)
     pip(wanted, ["-r", file], mirror, cwd)
     # Force-install the URL requirements that pip skipped because the base Python has that version.

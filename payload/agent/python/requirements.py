@@ -11,7 +11,7 @@ from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Mapping, Sequence
+    from typing import Any, Callable, Mapping, Sequence
 
 INCLUDES = ("--requirement", "--constraint", "-r", "-c")
 ARCHIVES = (".whl", ".tar.gz", ".zip")
@@ -28,6 +28,8 @@ class Requirements:
         self.file = next(iter(lists), None)
         self.lists = lists
         self.lines = lines
+        # pip cannot be given `file` if an include was read from another place than its line says.
+        self.is_redirected = False
 
     def digest(self) -> str | None:
         return str(files.digest_of(sorted(self.lines))) if self.lines else None
@@ -111,27 +113,32 @@ def may_name_files(setting: Mapping[str, Sequence[str]]) -> bool:
     return "file" in setting or any("file:" in line for line in setting.get("list", []))
 
 
-def read(setting: dict[str, Any] | None, ai_service: str) -> Requirements:
+def read(
+    setting: dict[str, Any] | None, ai_service: str, locate: Callable[[str], str] = str
+) -> Requirements:
+    """`locate` returns the path from which an included file is read."""
     if not setting or "list" in setting:
         return Requirements([], list(setting["list"]) if setting else [])
     paths = [f"{folder}/{setting['file']}" for folder in (ai_service, os.path.dirname(ai_service))]
     path = next(filter(os.path.isfile, paths), None)
     if path is None:
         raise Failed(f"p2p:requirements: there is no file {paths[0]}; correct that setting")
-    lists: list[str] = []
-    return Requirements(lists, lines_of(path, (), lists))
+    found = Requirements([path], [])
+    found.lines = lines_of(path, (), found, locate)
+    return found
 
 
-def lines_of(path: str, parents: tuple[str, ...], lists: list[str]) -> list[str]:
+def lines_of(
+    path: str, parents: tuple[str, ...], found: Requirements, locate: Callable[[str], str]
+) -> list[str]:
     """
-    Reads a requirements file and its includes, without comments, and adds their paths to `lists`.
+    Reads a requirements file and its includes, without comments, and notes the includes in `found`.
     `parents` detects cycles.
     """
     if os.path.realpath(path) in parents:
         raise Failed(f"p2p:requirements: {path} includes itself; remove that line")
     if not os.path.isfile(path):
         raise Failed(f"p2p:requirements: there is no file {path}; correct the line that names it")
-    lists.append(path)
     text = files.text_of(path).lstrip("\ufeff").replace("\r\n", "\n").replace("\t", " ")
     code = "\n".join((" " + line).partition(" #")[0].strip() for line in text.splitlines())
     lines = []
@@ -140,8 +147,11 @@ def lines_of(path: str, parents: tuple[str, ...], lists: list[str]) -> list[str]
         if option is None or "://" in line:
             lines.append(line)
             continue
-        other = os.path.join(os.path.dirname(path), line[len(option) :].strip(" ='\""))
-        included = lines_of(other, (*parents, os.path.realpath(path)), lists)
+        named = os.path.join(os.path.dirname(path), line[len(option) :].strip(" ='\""))
+        other = locate(named)
+        found.lists.append(other)
+        found.is_redirected |= other != named
+        included = lines_of(other, (*parents, os.path.realpath(path)), found, locate)
         is_constraint = option in ("-c", "--constraint")
         lines += [f"-c {one}" if is_constraint else one for one in included]
     return lines

@@ -72,11 +72,13 @@ class Wanted:
             return folder
         return NEXT_SOURCE + self.ai_service if folder.startswith(NEXT_SOURCE) else self.ai_service
 
+    def staged_checkout(self) -> str | None:
+        return local_packages.staged_checkout(self.ai_service) if self.reads_next_source else None
+
     def pip_lines(self, asked: requirements.Requirements) -> list[str]:
         """Returns the lines for pip, whose absolute paths lead to the fetched commit too."""
-        if not self.reads_next_source:
-            return asked.lines
-        return local_packages.staged(asked.lines, self.ai_service)
+        top = self.staged_checkout()
+        return [local_packages.with_staged_path(line, top) for line in asked.lines]
 
     def local(self, asked: requirements.Requirements) -> local_packages.LocalPackages:
         lines, folder = self.pip_lines(asked), self.pip_folder(asked)
@@ -86,8 +88,11 @@ class Wanted:
         """Reads the requirements, from the fetched commit if that is not checked out yet."""
         fetched = NEXT_SOURCE + self.ai_service
         folder = fetched if self.reads_next_source and os.path.isdir(fetched) else self.ai_service
+        setting, top = self.spec.get("requirements"), self.staged_checkout()
         try:
-            return requirements.read(self.spec.get("requirements"), folder)
+            return requirements.read(
+                setting, folder, lambda path: local_packages.staged_path(path, top)
+            )
         except Failed as error:
             raise Failed(str(error).replace(NEXT_SOURCE, "")) from None
 

@@ -288,6 +288,18 @@ class Builds(unittest.TestCase):
         self.deploy({path.format(2): newer, "ai-service/requirements.txt": listed.format(2)})
         self.assertEqual([self.build_of("rules"), self.build_of("tools")], ["allowed", "22"])
 
+    def test_so_is_a_list_that_is_included_by_its_absolute_path(self):
+        for version in "123":
+            self.serve("a", "helper", version, f"BUILD = {version}")
+        listed = f"-r {BASE}/code/deps/own.txt\n"
+        self.deploy({"ai-service/requirements.txt": listed, "deps/own.txt": "helper==1"})
+        self.assertTrue(self.deploy({"deps/own.txt": "helper==2"}))
+        self.assertEqual(self.build_of("helper"), "2")
+        listed += f"-c {BASE}/code/deps/new.txt\n"
+        texts = {"deps/own.txt": "helper", "deps/new.txt": "helper<2"}
+        self.deploy({"ai-service/requirements.txt": listed, **texts})
+        self.assertEqual(self.build_of("helper"), "1")
+
     def test_so_is_a_file_url_in_an_inline_list(self):
         path = "ai-service/rules-1-py3-none-any.whl"
         inline = [f"rules @ file://{BASE}/code/{path}"]
