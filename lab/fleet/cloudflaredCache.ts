@@ -9,7 +9,6 @@ const BUILD: GoBuild = {
   name: "cloudflared",
   script: "lab-cloudflared.sh",
   module: "cloudflare/cloudflared",
-  go: "1.27.1",
 };
 
 /** Returns the path of a program in the cache, whether it is built or not. */

@@ -13,8 +13,6 @@ export interface GoBuild {
   readonly script: string;
   /** Folder of the module, or of a package in it, below lab/. */
   readonly module: string;
-  /** The version of Go that it needs, if the usual one is too old. */
-  readonly go?: string;
 }
 
 export function moduleFolder(module: string): string {
@@ -66,7 +64,7 @@ export async function ensureGoBuild(
   const target = goBuildFolder(what);
   if (existsSync(target)) return target;
   mkdirSync(cacheDirectory(process.env), { recursive: true });
-  const go = await ensureGo(progress, signal, what.go);
+  const go = await ensureGo(progress, signal);
   const argv = [script(what.script), target, go, moduleFolder(what.module), ...args()];
   await build(what.name, target, argv, progress, signal);
   return target;

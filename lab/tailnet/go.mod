@@ -1,6 +1,6 @@
 module p2pfleet/labtailnet
 
-go 1.26.5
+go 1.27
 
 require (
 	github.com/tailscale/hujson v0.0.0-20260302212456-ecc657c15afd

@@ -4,11 +4,11 @@ import { labTailscaleVersion, tailscaleVersion } from "../../lab/fleet/tailnetCa
 
 describe("isNewEnough", () => {
   it.each([
-    ["go version go1.26.6 linux/amd64", true],
-    ["go version go1.26.8 linux/amd64", true],
+    ["go version go1.27.0 linux/amd64", true],
+    ["go version go1.27.5 linux/amd64", true],
     ["go version go1.27 linux/amd64", true],
     ["go version go2.0.1 linux/amd64", true],
-    ["go version go1.26.5 linux/amd64", false],
+    ["go version go1.26.8 linux/amd64", false],
     ["go version go1.26 linux/amd64", false],
     ["go version go1.19.8 linux/amd64", false],
     ["", false],

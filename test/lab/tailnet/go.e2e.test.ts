@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../../components/shared/projectRoot";
-import { NEEDED, presentGo } from "../../../lab/fleet/goToolchain";
+import { FETCHED, presentGo } from "../../../lab/fleet/goToolchain";
 import { run, type RunResult } from "../../../lab/fleet/run";
 import { describeUnless } from "../../skip";
 import { compilerFlags } from "../goFlags";
@@ -17,14 +17,14 @@ it("fetches Go from its makers for a machine that has none", async () => {
   const script = join(projectRoot(), "lab", "scripts", "lab-go.sh");
   const env = { ...process.env, PATH: "/usr/sbin:/usr/bin:/sbin:/bin", GOTOOLCHAIN: "local" };
   const target = join(folder, "cached");
-  const { code, stderr } = await run(["bash", script, target, NEEDED], { env });
+  const { code, stderr } = await run(["bash", script, target, FETCHED], { env });
   const { stdout } = await run([join(target, "go", "bin", "go"), "version"], { env });
   rmSync(folder, { recursive: true });
   expect([code, code === 0 ? "" : stderr]).toEqual([0, ""]);
-  expect(stdout).toContain(`go version go${NEEDED} linux/`);
+  expect(stdout).toContain(`go version go${FETCHED} linux/`);
 });
 
-describeUnless(go === null && "there is no Go 1.26.5 or newer")(title, () => {
+describeUnless(go === null && "there is no Go 1.27 or newer")(title, () => {
   // With the same options as lab/scripts/lab-tailnet.sh, to reuse its build cache.
   const script = readFileSync(join(projectRoot(), "lab", "scripts", "lab-tailnet.sh"), "utf8");
   const omitted = /^omit="([^"]+)"/m.exec(script)?.[1]?.split(/\s+/) ?? [];
