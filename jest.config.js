@@ -1,5 +1,14 @@
+const { existsSync } = require("node:fs");
+const { join } = require("node:path");
+
 /** A test file belongs to the first tier whose pattern matches its path. CONTRIBUTING.md describes the tiers. */
 const TIERS = require("./test/tiers.json");
+
+/** jest cannot require the packages that are published as ES modules, so it compiles them. */
+const ES_MODULES = Object.keys(require("./package-lock.json").packages)
+  .filter((folder) => existsSync(join(__dirname, folder, "package.json")))
+  .filter((folder) => require(`./${folder}/package.json`).type === "module")
+  .map((folder) => RegExp.escape(`${__dirname}/${folder}/`));
 
 /** test/package/ownSdk.e2e.test.ts names a project here, whose `@pulumi` packages then replace this checkout's. */
 const sdkProject = process.env.FLEET_TEST_SDK_PROJECT;
@@ -13,13 +22,12 @@ const projects = Object.entries(TIERS).map(([displayName, testRegex], index) => 
   moduleNameMapper: sdkProject ? { "^@pulumi/.*": `${sdkProject}/node_modules/$0` } : {},
   // swc only removes the types, which is fast; `npm run types` checks them.
   transform: {
-    "\\.ts$|/node_modules/(ky|@peculiar|asn1js)/.+\\.js$": [
+    [`\\.ts$|^(${ES_MODULES.join("|")})(?!node_modules/).+\\.js$`]: [
       "@swc/jest",
-      { jsc: { parser: { syntax: "typescript" }, target: "es2022" } },
+      { jsc: { parser: { syntax: "typescript" }, target: "es2024" } },
     ],
   },
-  // These are published only as ES modules.
-  transformIgnorePatterns: ["/node_modules/(?!ky/|@peculiar/|asn1js/)"],
+  transformIgnorePatterns: [],
   modulePathIgnorePatterns: ["<rootDir>/.cache", "<rootDir>/test/compat/fixtures"],
 }));
 

@@ -5,7 +5,6 @@
  */
 require("./compileOnce.js");
 const { runInContext } = require("node:vm");
-const { disableStorages } = require("./asyncStorages.js");
 const { recordCpuTime } = require("./cpuTime.js");
 const { markProcesses } = require("./schedule/processes.js");
 const { TestEnvironment } = require("jest-environment-node");
@@ -56,7 +55,6 @@ module.exports = class PlainEnvironment extends TestEnvironment {
 
   async teardown() {
     this.endRecord();
-    disableStorages();
     await super.teardown();
   }
 };

@@ -26,7 +26,7 @@ function buildOptions(entry, external) {
     entryPoints: [entry],
     bundle: true,
     platform: "node",
-    target: "node20",
+    target: "node26",
     external,
     // Becomes require, which is there however a bundle is loaded, and reads JSON too.
     supported: { "dynamic-import": false },

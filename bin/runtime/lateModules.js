@@ -54,9 +54,8 @@ function loadLate(from, name) {
 }
 
 const LATE_MODULES = [
-  // These two serialize functions. Only the SDK versions for Node 20 have the second.
+  // The compiler serializes functions.
   "@pulumi/pulumi/typescript-shim.js",
-  "@npmcli/arborist",
   // The Automation API starts runs, and a run does not use it.
   "@pulumi/pulumi/automation/index.js",
 ];

@@ -23,9 +23,6 @@ function withoutTrace(object, name) {
 exports.skipRecords = (from) => {
   if (!process.env.PULUMI_DEBUG_PROMISE_LEAKS)
     withoutTrace(sdkModule(from, "runtime/debuggable.js"), "debuggablePromise");
-  const { Resource } = sdkModule(from, "resource.js");
-  if (typeof Resource?.callsites === "function") Resource.callsites = () => [];
-  // Newer versions of the SDK take the trace here.
   sdkModule(from, "runtime/stackTrace.js").getStackTrace &&= () => [];
   const log = sdkModule(from, "log");
   // The CLI does not tell the program whether it prints debug messages; `fleet up` and `fleet preview` do.

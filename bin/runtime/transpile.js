@@ -18,7 +18,7 @@ const compiler = require("esbuild/package.json").version;
 const OPTIONS = {
   loader: "ts",
   format: "cjs",
-  target: "node20",
+  target: "node26",
   // Converted to `require`, which finds files without an extension; Node's own import does not.
   supported: { "dynamic-import": false },
 };

@@ -44,7 +44,7 @@ export async function sendRequest(url: string, request: HttpRequest): Promise<Re
   if (hasLogin(url.replace(/[?#].*/s, "")))
     throw new TypeError(`an API's address cannot have a login: ${maskLogins(url)}`);
   // Loaded on first use: it starts Node's HTTP stack, which most commands do not need.
-  const { default: ky, isHTTPError } = await import("ky");
+  const { default: ky, isHTTPError, isNetworkError } = await import("ky");
   const { method = "GET", deadline, pause = PAUSE_MS, attemptsAtLimit = ATTEMPTS } = request;
   const { idempotent = method === "GET" || method === "HEAD" } = request;
   const { transport = fetchOnce, redirect = hasSecretHeader(request) ? "error" : "follow" } =
@@ -53,6 +53,7 @@ export async function sendRequest(url: string, request: HttpRequest): Promise<Re
   let spareAtLimit = attemptsAtLimit - ATTEMPTS;
   let signal: AbortSignal | undefined;
   let wait: number | undefined;
+  let last: Response | undefined;
 
   const shouldRetry = ({ error }: { error: Error }): boolean => {
     wait = undefined;
@@ -83,18 +84,21 @@ export async function sendRequest(url: string, request: HttpRequest): Promise<Re
       fetch: async (input) => {
         attempts += 1;
         signal = AbortSignal.timeout(deadline);
-        return readWhole(await transport(input as Request, signal), request);
+        last = await readWhole(await transport(input as Request, signal), request);
+        // ky consumes the body of an error.
+        return last.ok ? last : last.clone();
       },
       retry: {
         limit: Math.max(ATTEMPTS, attemptsAtLimit) - 1,
         methods: [method],
         shouldRetry,
+        afterStatusCodes: [],
         delay: (retry) => wait ?? pause * 2 ** (retry - 1),
       },
     });
   } catch (error) {
-    if (isHTTPError(error)) return error.response;
-    throw error;
+    if (isHTTPError(error) && last) return last;
+    throw isNetworkError(error) ? error.cause : error;
   }
 }
 

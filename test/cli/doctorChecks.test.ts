@@ -27,7 +27,7 @@ function script(name: string, body: string): string {
 }
 
 it("requires the versions of Node and Pulumi that the package names", async () => {
-  const nodes = ["20.9.0", "20.19.0", "100.0.0"];
+  const nodes = ["25.10.0", "26.0.0", "100.0.0"];
   expect(nodes.map((one) => checkNode(one).status)).toEqual(["failed", "ok", "ok"]);
   const message = async () => (await checkPulumi({ PATH: folder })).check.message;
   script("pulumi", "echo v3.99.0");

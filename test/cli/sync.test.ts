@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse } from "yaml";
 import { matchDevices, type SeenDevice } from "../../cli/shared/providerLists/tailnetDevices";
 import { adoptDevices } from "../../cli/sync/adopt";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Parser } from "commonmark";
 import { parse as parseDiscord } from "discord-markdown-parser";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import stringWidth from "string-width";
 import { parse as parseYaml } from "yaml";
 import { renderOutputs } from "../../cli/outputs/command";

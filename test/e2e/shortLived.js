@@ -9,14 +9,6 @@ const v8 = require("node:v8");
 const vm = require("node:vm");
 
 const MODULES = fs.realpathSync(path.join(__dirname, "../../node_modules"));
-const TRACING = [
-  "exporter-zipkin",
-  "instrumentation",
-  "instrumentation-grpc",
-  "resources",
-  "sdk-trace-base",
-  "sdk-trace-node",
-];
 
 function setFlags() {
   // V8 rejects Node's own compiled code once a flag has changed, so these are loaded first.
@@ -28,7 +20,7 @@ function setFlags() {
   v8.setFlagsFromString = () => {};
 }
 
-/** Keeps the dependencies' compiled code in one file, as NODE_COMPILE_CACHE would from Node 22 on. */
+/** Keeps the dependencies' compiled code in one file. */
 function cacheDependencies(file) {
   const known = fs.existsSync(file) ? v8.deserialize(fs.readFileSync(file)) : new Map();
   const fresh = [];
@@ -61,9 +53,6 @@ if (runner) {
   // The SDK starts a debugger, which hashes every script, in case the program serializes a function. None here does.
   const hooks = path.resolve(runner.replace(/cmd\/run.*/, "runtime/closure/v8Hooks.js"));
   if (hooks.startsWith(MODULES)) require(hooks).isInitializedAsync = () => Promise.resolve();
-  // The SDK for Node 20 loads these although no test traces.
-  const { loadLate } = require("../../bin/runtime/lateModules.js");
-  for (const name of TRACING) loadLate(__filename, `@opentelemetry/${name}`);
   // Saved at the exit, the program's own code includes the functions that a run calls.
   const codeCache = require("../../bin/runtime/codeCache.js");
   const { loadBundle } = codeCache;

@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse } from "yaml";
 import { loadInventory } from "../../hosts/inventory";
 import { renderNodeConf } from "../../hosts/plan/nodeConf";

@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseInventory } from "../../hosts/document";
 import { loadInventory } from "../../hosts/inventory";
 import { readPlainWord } from "../../hosts/plainWord";

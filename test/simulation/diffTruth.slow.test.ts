@@ -1,6 +1,6 @@
 /** Random edits of inventory and settings: `fleet diff` has to say what `up` then does to the hosts and the APIs, and no more. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { startApis } from "../../cli/lab/tour/apis";
 import { comparePlans } from "../../components/features/declared/compare";
 import { declare } from "../../components/program/declare";

@@ -15,7 +15,7 @@ runs:
   steps:
     - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
       with:
-        node-version: 22
+        node-version: 26
     - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
     - if: inputs.tailscale-client-id != ''
       uses: tailscale/github-action@780049a30b6ff5c378a9e7b389d15ece7a204888 # v4.1.3

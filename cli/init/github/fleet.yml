@@ -38,7 +38,7 @@ jobs:
           fetch-depth: 2 # the base of the pull request, with which the check compares
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
       - if: hashFiles('pnpm-lock.yaml') != ''
         run: npm install --global pnpm@10.34.10 && pnpm install --frozen-lockfile # zizmor: ignore[adhoc-packages] pnpm is what reads the lock file
       - if: hashFiles('pnpm-lock.yaml') == ''

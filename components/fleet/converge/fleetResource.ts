@@ -286,7 +286,7 @@ function plain(outputs: CommonOutputs): Outputs {
   );
 }
 
-/** Drops an error's stack: the SDK inspects it when the program ends, which can take Node 20 half a minute. */
+/** Drops an error's stack. Only an unexpected error keeps it, in its message. */
 function withoutStack(error: unknown): pulumi.RunError {
   if (error instanceof DamagedState) return withoutStack(new pulumi.RunError(error.message));
   const bare = pulumi.RunError.isInstance(error)

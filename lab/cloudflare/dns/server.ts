@@ -32,7 +32,7 @@ export function dnsTcpServer(account: Account, edge: string): Server {
     let rest = Buffer.alloc(0);
     socket.setTimeout(10_000, () => socket.destroy());
     socket.on("error", () => socket.destroy());
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       rest = Buffer.concat([rest, chunk]);
       while (rest.length >= 2 && rest.length >= 2 + rest.readUInt16BE(0)) {
         const message = rest.subarray(2, 2 + rest.readUInt16BE(0));

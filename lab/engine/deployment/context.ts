@@ -1,4 +1,4 @@
-import { type Limit } from "p-limit";
+import { type LimitFunction } from "p-limit";
 import { type Provider } from "../host/provider";
 import { type Registry } from "../host/registry";
 import { BUILT_IN_PACKAGE, providerPackage, urnType } from "../plan/urn";
@@ -22,7 +22,7 @@ export interface Context {
   readonly stackOutputs: ValueMap;
   readonly snapshot: Snapshot;
   readonly registry: Registry;
-  readonly limiter: Limit;
+  readonly limiter: LimitFunction;
   readonly hooks: Hooks;
   readonly events: Events;
   readonly outcome: Outcome;

@@ -55,17 +55,11 @@ export function monitorService(run: Run): UntypedServiceImplementation {
   };
 }
 
-const RESULTS = {
-  success: proto.Result.SUCCESS,
-  failed: proto.Result.FAIL,
-  skipped: proto.Result.SKIP,
-} as const;
-
 function registered({ state, result }: Registered): proto.RegisterResourceResponse {
   const response = new proto.RegisterResourceResponse();
   response.setUrn(state.urn);
   response.setId(state.id ?? "");
-  response.setResult(RESULTS[result]);
+  response.setResult(result === "success" ? proto.Result.SUCCESS : proto.Result.FAIL);
   // A component's outputs come from the program. Returning the old ones would mix the two.
   const outputs = result === "success" ? state.outputs : (state.outputs ?? state.inputs);
   response.setObject(toStruct(state.custom ? (outputs ?? {}) : {}));

@@ -18,7 +18,7 @@ describe("the changes to the SDK", () => {
       const members = () => [
         sdk("runtime/resource.js").registerResource,
         sdk("runtime/debuggable.js").debuggablePromise,
-        sdk("resource.js").Resource.callsites ?? sdk("runtime/stackTrace.js").getStackTrace,
+        sdk("runtime/stackTrace.js").getStackTrace,
         sdk("log").debug,
       ];
       const before = members();

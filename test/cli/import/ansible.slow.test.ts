@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, existsSync, readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { stringify } from "yaml";
 import { importAnsible, importAnsibleFolder } from "../../../cli/shared/importers/ansible";
 import { type Imported, type ImportedHost } from "../../../cli/shared/importers/importedHost";

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { importFile } from "../../../cli/shared/importers/importFile";
 import { importSshConfig } from "../../../cli/shared/importers/sshConfig";
 import { fleet } from "../inProcess";

@@ -6,7 +6,8 @@ import { projectRoot } from "../../../components/shared/projectRoot";
 import { fromCondaForge } from "../../payload/otherPrograms";
 import { itUnless } from "../../skip";
 
-const otherNode = fromCondaForge("nodejs", process.versions.node.startsWith("24.") ? "22" : "24");
+/** This build has its own zlib and ICU. */
+const otherNode = fromCondaForge("nodejs", "26");
 
 function render(node: string, variables: NodeJS.ProcessEnv, ...words: string[]): object {
   const script = ["--require", "./bin/runtime/transpile.js", join(__dirname, "printStack.ts")];

@@ -1,5 +1,5 @@
 import { applyPatch } from "diff";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { editDiff, lineDiff, textDiff } from "../../../components/shared/diff";
 
 describe("lineDiff", () => {

@@ -1,6 +1,6 @@
 /** Generated inventories: plausible hosts with imperfect values, and invalid or malicious texts. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { stringify } from "yaml";
 
 /** Every run generates the same cases; a failure prints the seed and the path to the case. */

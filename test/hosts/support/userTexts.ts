@@ -1,6 +1,6 @@
 /** Generates names, values and errors from pieces that some medium takes for markup, a number or a command. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const VISIBLE = [
   ..."!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~ ",

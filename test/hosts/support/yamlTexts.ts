@@ -1,6 +1,6 @@
 /** Generated valid and invalid YAML, for comparing two parsers. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { edit, inventory, textOf } from "./arbitrary";
 
 /** Parts of numbers, dates and words that YAML 1.1 interprets in a special way. */

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compareInputs, decide, NO_DIFF, type Diff } from "../../../lab/engine/plan/decision";
 import { deletionRounds, dependentsOf, neededBy } from "../../../lab/engine/plan/deletion";
 import { ignoreChanges } from "../../../lab/engine/plan/ignoreChanges";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { secret, UNKNOWN, type Value, type ValueMap } from "../../../lab/engine/wire";
 
 /** Any value in a state or message, including secrets and unknowns. */

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { exporterProgram } from "../../../../components/features/monitoring/exporter";
 import { pathsOf } from "../../../../components/features/paths/health";
 import { type Facts } from "../../../../components/host/facts";

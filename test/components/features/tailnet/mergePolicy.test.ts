@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import * as jsonc from "jsonc-parser";
 import { applyEdits, format, parse } from "jsonc-parser";
 import {

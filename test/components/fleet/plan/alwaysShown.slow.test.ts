@@ -1,6 +1,6 @@
 /** Random edits with drift beside them: without `--details`, a plan names each of them, and whatever `up` then restarts or takes away. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { startApis } from "../../../../cli/lab/tour/apis";
 import { type Facts } from "../../../../components/host/facts";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";

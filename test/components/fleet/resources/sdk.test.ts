@@ -94,7 +94,7 @@ describe("the tested SDK", () => {
 
 describe("another version of the SDK", () => {
   it("gets a warning only outside the tested versions", () => {
-    expect(untestedSdkWarning("3.260.1")).toBeUndefined();
+    expect(untestedSdkWarning("3.280.0")).toBeUndefined();
     expect(untestedSdkWarning("3.99.0")).toContain("runs with 3.99.0");
     expect(untestedSdkWarning("3.999.0")).toMatch(
       /tested with .* 3\.\d+\.\d+, .* runs with 3\.999\.0/,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { orderRestarts, type Restart } from "../../../../components/fleet/rollout/waves";
 
 const worker = (name: string, isAlive = true): Restart => ({

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createMasker, MASK, secret, secretTexts, UNKNOWN } from "../../../../lab/engine/wire";
 
 describe("secretTexts", () => {

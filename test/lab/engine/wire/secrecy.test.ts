@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { equalValues, hasSecret, secret, unwrapSecrets } from "../../../../lab/engine/wire";
 import { blindMap, equalContent } from "../../../../lab/engine/wire/compare";
 import { markOutputs, remarkSecrets } from "../../../../lab/engine/wire/secrecy";

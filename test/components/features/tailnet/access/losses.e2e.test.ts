@@ -1,7 +1,7 @@
 /** Draws policies, devices and changes, and compares the predicted losses with the filters of the lab's control server. */
 
 import { BlockList } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { findLosses } from "../../../../../components/features/tailnet/access/losses";
 import { TailnetPolicy } from "../../../../../components/features/tailnet/access/policy";
 import { TailnetLoopback } from "../../../../lab/tailnet/loopback";
