@@ -230,9 +230,9 @@ describe("editAddresses", () => {
     expect([edited.refused, edited.text.match(/tailscale_ip/g)?.length]).toEqual([[], 1500]);
   });
 
-  it("produces the wanted values and keeps comments, in any order of edits", () => {
+  it("produces the wanted values and keeps comments, in any order of edits", async () => {
     const address = fc.option(fc.integer({ min: 1, max: 254 }).map((last) => `100.64.9.${last}`));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(fc.constantFrom("a", "b", "c", "d", "e"), address), (wanted) => {
         const changes = Object.entries(wanted).map(([host, after]) => ({
           host,

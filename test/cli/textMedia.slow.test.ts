@@ -23,7 +23,7 @@ import { toYaml } from "../../hosts/yamlText";
 import { RUN } from "../hosts/support/arbitrary";
 import { anyText, visibleText } from "../hosts/support/userTexts";
 
-const check = <T>(values: fc.Arbitrary<T>, expectation: (value: T) => void): void =>
+const check = <T>(values: fc.Arbitrary<T>, expectation: (value: T) => void): Promise<void> =>
   fc.assert(fc.property(values, expectation), { seed: RUN.seed, numRuns: 500 });
 
 /** The guards change some texts on purpose; test/components/shared/untrusted.test.ts has those. */
@@ -47,12 +47,12 @@ function readMarkdown(markdown: string) {
 describe("on a terminal", () => {
   const inWidth = fc.tuple(line, fc.integer({ min: 26, max: 60 }));
 
-  it("a text loses its colours and links as a whole, and nothing else", () => {
+  it("a text loses its colours and links as a whole, and nothing else", async () => {
     const code = fc.constantFrom("[31m", "[38;2;1;2;3m", "[?25l", "(B", "]8;;file:///a\u001b\\");
-    check(fc.tuple(line, code), ([text, one]) =>
+    await check(fc.tuple(line, code), ([text, one]) =>
       expect(clean([...text].join(`\u001b${one}`))).toBe(text),
     );
-    check(anyText, (text) => expect(clean(text)).not.toMatch(/(?![\n\t])\p{Cc}/u));
+    await check(anyText, (text) => expect(clean(text)).not.toMatch(/(?![\n\t])\p{Cc}/u));
   });
 
   it.each<[string, (text: string, width: number) => string[]]>([

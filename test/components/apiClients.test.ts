@@ -59,7 +59,7 @@ const cloudflare = (headers: Record<string, string>): Client => ({
 /** Like an SSH channel, it lacks a socket's timeouts. */
 const channel = () => {
   const socket = connect(port, "127.0.0.1");
-  return Promise.resolve(Duplex.from({ readable: socket, writable: socket }));
+  return Promise.resolve(Duplex.from({ readable: socket, writable: socket } as never));
 };
 const monitor = (error: Client["error"]): Client => ({
   read: () => askMonitor(channel, { port: 9093, method: "GET", path: "/" }),

@@ -331,7 +331,7 @@ for (const [title, start, obstacle] of [
     });
 
     it("fetch a commit, and report the digest of the daemon's files in it", async () => {
-      const path = target.request.aiServicePath.replace(/\/ai-service$/, "");
+      const path = target.request.aiServicePath!.replace(/\/ai-service$/, "");
       const checkout = { repository: "file:///srv/repo", path, owner: target.connection.user };
       const digestOf = async (name: keyof Commits) => {
         const source = { ...checkout, commit: world.commits[name] };

@@ -51,9 +51,9 @@ const sshHostOf = (body: HostBody): string =>
   String(body["ssh_host"]).replace(/^.*@/, "").toLowerCase();
 
 describe("planning", () => {
-  it("returns the same bytes for any order of hosts, keys and voters", () => {
+  it("returns the same bytes for any order of hosts, keys and voters", async () => {
     const pair = inventory.chain((fleet) => fc.tuple(fc.constant(fleet), reordered(fleet)));
-    fc.assert(
+    await fc.assert(
       fc.property(pair, ([one, other]) => {
         expect(toJson(planOf(other))).toBe(toJson(planOf(one)));
       }),
@@ -61,8 +61,8 @@ describe("planning", () => {
     );
   });
 
-  it("has a decision for every host of the file, and for no other", () => {
-    fc.assert(
+  it("has a decision for every host of the file, and for no other", async () => {
+    await fc.assert(
       fc.property(inventory, (fleet) => {
         const names = fleet.hosts.map(([name]) => name).sort();
         expect([...planOf(fleet).hosts.keys()]).toEqual(names);
@@ -71,8 +71,8 @@ describe("planning", () => {
     );
   });
 
-  it("never makes a host its own peer, and has an address for every peer", () => {
-    fc.assert(
+  it("never makes a host its own peer, and has an address for every peer", async () => {
+    await fc.assert(
       fc.property(inventory, (fleet) => {
         const plan = planOf(fleet);
         for (const host of deployedOf(plan)) {
@@ -89,8 +89,8 @@ describe("planning", () => {
     );
   });
 
-  it("requires floor(n / 2) + 1 of the declared voters, and explains every rejected one", () => {
-    fc.assert(
+  it("requires floor(n / 2) + 1 of the declared voters, and explains every rejected one", async () => {
+    await fc.assert(
       fc.property(inventory, (fleet) => {
         const { declared, effective, rejected, quorum, margin } = planOf(fleet).voters;
         const listed = fleet.voters?.filter((voter) => voter !== null && voter !== "");
@@ -103,8 +103,8 @@ describe("planning", () => {
     );
   });
 
-  it("has no loopback address, gateway or address behind a blocking NAT", () => {
-    fc.assert(
+  it("has no loopback address, gateway or address behind a blocking NAT", async () => {
+    await fc.assert(
       fc.property(inventory, (fleet) => {
         const plan = planOf(fleet);
         const bodies = new Map(bodiesOf(fleet));
@@ -135,11 +135,11 @@ describe("planning", () => {
     );
   });
 
-  it("numbers nodes uniquely, and keeps the numbers when others are added or removed", () => {
+  it("numbers nodes uniquely, and keeps the numbers when others are added or removed", async () => {
     const pair = inventory.chain((fleet) =>
       fc.tuple(fc.constant(fleet), fc.subarray([...fleet.hosts], { minLength: 1 })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(pair, ([fleet, hosts]) => {
         const whole = planOf(fleet);
         const numbers = [...whole.hosts.values()].flatMap(({ number }) => number ?? []);
@@ -155,8 +155,8 @@ describe("planning", () => {
     );
   });
 
-  it("writes a node.conf that is read back unchanged", () => {
-    fc.assert(
+  it("writes a node.conf that is read back unchanged", async () => {
+    await fc.assert(
       fc.property(inventory, (fleet) => {
         for (const { nodeConf } of deployedOf(planOf(fleet)))
           expect(parseNodeConf(renderNodeConf(nodeConf))).toEqual(nodeConf);
@@ -165,12 +165,12 @@ describe("planning", () => {
     );
   });
 
-  it("writes and reads back any text without a line break", () => {
+  it("writes and reads back any text without a line break", async () => {
     const key = fc.stringMatching(/^[A-Za-z_][A-Za-z0-9_]{0,9}$/);
     const value = fc
       .oneof(fc.string({ unit: "binary" }), fc.constantFrom(...HOSTILE))
       .map((text) => text.replace(/[\0\n\r]/g, ""));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(key, value), (values) => {
         expect(parseNodeConf(renderNodeConf(values))).toEqual({ ...values });
       }),
@@ -183,21 +183,21 @@ describe("loading", () => {
   const load = (text: string): void =>
     expect(faultsOf(text, loadInventory(text, "hosts.yaml"))).toEqual([]);
 
-  it("gives findings or a plan for any generated inventory", () => {
-    fc.assert(
+  it("gives findings or a plan for any generated inventory", async () => {
+    await fc.assert(
       fc.property(inventory, (fleet) => load(textOf(fleet))),
       RUN,
     );
   });
 
-  it("gives findings or a plan for any YAML", () => {
+  it("gives findings or a plan for any YAML", async () => {
     const value = fc.anything({
       withNullPrototype: false,
       key: fc.oneof(fc.constantFrom("hosts", "p2p_voters", "ssh_host", "__proto__"), fc.string()),
       values: [fc.boolean(), fc.integer(), fc.double(), fc.string(), fc.constant(null)],
       maxDepth: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(value, (top) => {
         load(JSON.stringify(top) ?? "");
         load(`hosts: ${JSON.stringify(top) ?? ""}\n`);
@@ -206,8 +206,8 @@ describe("loading", () => {
     );
   });
 
-  it("gives findings or a plan for a realistic file after any edits", () => {
-    fc.assert(
+  it("gives findings or a plan for a realistic file after any edits", async () => {
+    await fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 5 }), (edits) => {
         load(edits.reduce((text, change) => change(text), EXAMPLE));
       }),
@@ -215,8 +215,8 @@ describe("loading", () => {
     );
   });
 
-  it("gives findings or a plan for any bytes", () => {
-    fc.assert(
+  it("gives findings or a plan for any bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         load(Buffer.from(bytes).toString("utf8"));
         load(Buffer.from(bytes).toString("latin1"));
@@ -225,7 +225,7 @@ describe("loading", () => {
     );
   });
 
-  it("gives findings or a plan for any mixture of YAML's special characters", () => {
+  it("gives findings or a plan for any mixture of YAML's special characters", async () => {
     const signs = [
       ..."-?:,[]{}#&*!|>'\"%@` \n\r\t<~a1",
       "\n  ",
@@ -235,7 +235,7 @@ describe("loading", () => {
       "<<: ",
       "hosts:",
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(...signs), { maxLength: 60 }), (parts) =>
         load(parts.join("")),
       ),
@@ -243,8 +243,8 @@ describe("loading", () => {
     );
   });
 
-  it("keeps scalars as they are written, whatever YAML makes of them", () => {
-    fc.assert(
+  it("keeps scalars as they are written, whatever YAML makes of them", async () => {
+    await fc.assert(
       fc.property(fc.stringMatching(/^[0-9][0-9e._:+-]{0,8}[0-9]$/), (id) => {
         // The parser decides what is a single plain scalar.
         fc.pre(typeof parse(id) !== "object" && !id.includes(": "));

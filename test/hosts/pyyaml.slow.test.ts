@@ -84,8 +84,8 @@ function faultOf(text: string, { value, error }: Answer): string | undefined {
 
 const noPyYaml = python === null && "PyYAML cannot be installed";
 describeUnless(noPyYaml)("the daemon's reader", () => {
-  it("reads a word without quotes like the daemon", () => {
-    const words = [...new Set(fc.sample(plainWord, { seed, numRuns: 8000 }))];
+  it("reads a word without quotes like the daemon", async () => {
+    const words = [...new Set(await fc.sample(plainWord, { seed, numRuns: 8000 }))];
     const answers = askDaemon(words.map((word) => `- ${word}`));
     const wrong = words.flatMap((word, index) => {
       const { value } = answers[index] ?? {};
@@ -104,8 +104,8 @@ describeUnless(noPyYaml)("the daemon's reader", () => {
     expect({ seed, wrong }).toEqual({ seed, wrong: [] });
   });
 
-  it("reads the same file as the daemon, or reports that the daemon cannot", () => {
-    const texts = [...new Set(fc.sample(yamlText, { seed, numRuns: 6000 }))];
+  it("reads the same file as the daemon, or reports that the daemon cannot", async () => {
+    const texts = [...new Set(await fc.sample(yamlText, { seed, numRuns: 6000 }))];
     const answers = askDaemon(texts);
     const wrong = texts.flatMap((text, index) => {
       const fault = faultOf(text, answers[index] ?? {});
@@ -117,8 +117,8 @@ describeUnless(noPyYaml)("the daemon's reader", () => {
     expect(answers.filter(({ value }) => value !== undefined).length).toBeGreaterThan(1000);
   });
 
-  it("accepts every word that a hint puts in quotes", () => {
-    const words = fc.sample(plainWord, { seed, numRuns: 500 });
+  it("accepts every word that a hint puts in quotes", async () => {
+    const words = await fc.sample(plainWord, { seed, numRuns: 500 });
     const answers = askDaemon(words.map((word) => `- "${word}"`));
     expect(answers.map(({ value }) => value)).toEqual(
       words.map((word) => ({ list: [["text", word]] })),
@@ -126,8 +126,8 @@ describeUnless(noPyYaml)("the daemon's reader", () => {
   });
 });
 
-itUnless(noPyYaml)("PyYAML reads every text that we write as that text", () => {
-  const cases = fc.sample(anyText, { seed, numRuns: 1000 }).flatMap((text) => {
+itUnless(noPyYaml)("PyYAML reads every text that we write as that text", async () => {
+  const cases = (await fc.sample(anyText, { seed, numRuns: 1000 })).flatMap((text) => {
     const [value, scalar] = [{ [text]: [text] }, yamlScalar(text)];
     const documents = [
       toYaml(value),

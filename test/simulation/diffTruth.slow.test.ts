@@ -1,9 +1,9 @@
 /** Random edits of inventory and settings: `fleet diff` has to say what `up` then does to the hosts and the APIs, and no more. */
 
-import * as fc from "fast-check";
 import { startApis } from "../../cli/lab/tour/apis";
 import { comparePlans } from "../../components/features/declared/compare";
 import { declare } from "../../components/program/declare";
+import { seededOrder } from "../seededOrder";
 import { observe, saidAndDone, sourcesOf } from "./diffClaims";
 import { type SimulatedRun, SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
@@ -54,9 +54,7 @@ const EDITS: Record<string, Edit> = {
 
 // Every edit occurs once in each 12 cases, beside another one that the seed chooses.
 const names = Object.keys(EDITS);
-const order = fc
-  .sample(fc.shuffledSubarray(names, { minLength: names.length }), { seed: SEED, numRuns: CASES })
-  .flat();
+const order = seededOrder(names, SEED, CASES);
 const cases = Array.from({ length: CASES }, (_, index) => order.slice(2 * index, 2 * index + 2));
 
 async function withApis(stack: SimulatedStack): Promise<SimulatedStack> {

@@ -107,5 +107,6 @@ export function requireSdkMembers(): void {
 /** Returns a warning if the SDK is older or newer than the versions that were tested. */
 export function untestedSdkWarning(version: string = installedVersion): string | undefined {
   if (!isOlder(version, OLDEST_TESTED) && !isOlder(NEWEST_TESTED, version)) return undefined;
-  return `p2p-fleet is tested with @pulumi/pulumi ${OLDEST_TESTED} to ${NEWEST_TESTED}, and this program runs with ${version}; if the run misbehaves, install one of those`;
+  const tested = [...new Set([OLDEST_TESTED, NEWEST_TESTED])].join(" to ");
+  return `p2p-fleet is tested with @pulumi/pulumi ${tested}, and this program runs with ${version}; if the run misbehaves, install ${NEWEST_TESTED}`;
 }

@@ -120,7 +120,7 @@ ansible_host=203.0.113.7
     ]);
   });
 
-  it("on generated groups, priorities and vars files", () => {
+  it("on generated groups, priorities and vars files", async () => {
     const HOSTS = ["h1", "h2", "h3"];
     const GROUPS = ["d", "B", "c", "a"];
     const keys = fc.subarray(["ansible_host", "ansible_user", "ansible_private_key_file"], {
@@ -155,37 +155,39 @@ ansible_host=203.0.113.7
 
     const seed = Number(process.env["SEED"] ?? 1);
     const numRuns = Number(process.env["CASES"] ?? 20);
-    const cases = fc.sample(inventory, { seed, numRuns }).map(({ isIni, groups, files }) => {
-      const bodies = groups.map((each, index) => {
-        const name = GROUPS[index] ?? "";
-        const vars = varsOf(each.keys, name);
-        const priority = each.priority;
-        return {
-          name,
-          vars: priority === undefined ? vars : { ...vars, ansible_group_priority: priority },
-          hosts: each.hosts.map((host) => [host, varsOf(each.hostKeys, name + host)] as const),
-          children: each.children.filter((child) => GROUPS.indexOf(child) > index),
-        };
-      });
-      const ini = bodies.flatMap(({ name, vars, hosts, children }) => [
-        `[${name}]`,
-        ...hosts.map(([host, own]) => [host, ...pairs(own)].join(" ")),
-        `[${name}:vars]`,
-        ...pairs(vars),
-        `[${name}:children]`,
-        ...children,
-      ]);
-      const yaml = bodies.map(({ name, vars, hosts, children }) => {
-        const below = Object.fromEntries(children.map((child) => [child, null]));
-        return stringify({ [name]: { vars, hosts: Object.fromEntries(hosts), children: below } });
-      });
-      const varsFiles = files.map(({ base, name, end, keys: names }): [string, string] => {
-        const path = `${base}${name === "h1" ? "host" : "group"}_vars/${name}${end}`;
-        return [path, JSON.stringify(varsOf(names, path))];
-      });
-      const text = isIni ? ["h1", ...ini].join("\n") : ["all: {hosts: h1}", ...yaml].join("\n");
-      return { "inventory/hosts": text, ...Object.fromEntries(varsFiles) };
-    });
+    const cases = (await fc.sample(inventory, { seed, numRuns })).map(
+      ({ isIni, groups, files }) => {
+        const bodies = groups.map((each, index) => {
+          const name = GROUPS[index] ?? "";
+          const vars = varsOf(each.keys, name);
+          const priority = each.priority;
+          return {
+            name,
+            vars: priority === undefined ? vars : { ...vars, ansible_group_priority: priority },
+            hosts: each.hosts.map((host) => [host, varsOf(each.hostKeys, name + host)] as const),
+            children: each.children.filter((child) => GROUPS.indexOf(child) > index),
+          };
+        });
+        const ini = bodies.flatMap(({ name, vars, hosts, children }) => [
+          `[${name}]`,
+          ...hosts.map(([host, own]) => [host, ...pairs(own)].join(" ")),
+          `[${name}:vars]`,
+          ...pairs(vars),
+          `[${name}:children]`,
+          ...children,
+        ]);
+        const yaml = bodies.map(({ name, vars, hosts, children }) => {
+          const below = Object.fromEntries(children.map((child) => [child, null]));
+          return stringify({ [name]: { vars, hosts: Object.fromEntries(hosts), children: below } });
+        });
+        const varsFiles = files.map(({ base, name, end, keys: names }): [string, string] => {
+          const path = `${base}${name === "h1" ? "host" : "group"}_vars/${name}${end}`;
+          return [path, JSON.stringify(varsOf(names, path))];
+        });
+        const text = isIni ? ["h1", ...ini].join("\n") : ["all: {hosts: h1}", ...yaml].join("\n");
+        return { "inventory/hosts": text, ...Object.fromEntries(varsFiles) };
+      },
+    );
     compareWithListing(cases);
   });
 });

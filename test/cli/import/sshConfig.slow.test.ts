@@ -79,7 +79,7 @@ Host b.*
     expect(compare({ config })).toEqual(["a", "b", "c", "d"]);
   });
 
-  it("on generated files", () => {
+  it("on generated files", async () => {
     const pattern = fc.constantFrom(
       "a1",
       "a2",
@@ -111,7 +111,7 @@ Host b.*
     const lines = fc.array(line, { maxLength: 10, size: "max" }).map((all) => all.join("\n"));
     const seed = Number(process.env["SEED"] ?? 1);
     const numRuns = Number(process.env["CASES"] ?? 60);
-    const samples = fc.sample(fc.tuple(lines, lines, lines), { seed, numRuns });
+    const samples = await fc.sample(fc.tuple(lines, lines, lines), { seed, numRuns });
     for (const [before, included, after] of samples) {
       const config = `${before}\nInclude FOLDER/included\n${after}\nHost a1 a2 b1\n`;
       expect(compare({ config, included })).toEqual(expect.arrayContaining(["a1", "a2", "b1"]));

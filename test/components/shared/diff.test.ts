@@ -17,9 +17,9 @@ describe("lineDiff", () => {
     expect(lineDiff("a\nb\nc", "x", 2)).toBe("-a\n-b\n… 2 more lines");
   });
 
-  it("shows exactly the lines that differ in number", () => {
+  it("shows exactly the lines that differ in number", async () => {
     const lines = fc.array(fc.constantFrom("a", "b", "c"), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(lines, lines, (before, after) => {
         const diff = lineDiff(before.join("\n"), after.join("\n"), 1000).split("\n");
         const removed = diff.filter((line) => line.startsWith("-")).length;
@@ -39,9 +39,9 @@ describe("textDiff", () => {
     expect(textDiff("./f", "", "a\n")).toBe("--- a/f\n+++ b/f\n@@ -0,0 +1,1 @@\n+a\n");
   });
 
-  it("turns the first text into the second", () => {
+  it("turns the first text into the second", async () => {
     const text = fc.string({ unit: fc.constantFrom("a\n", "b\n", "c"), maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (before, after) => {
         expect(applyPatch(before, textDiff("f", before, after))).toBe(after);
       }),

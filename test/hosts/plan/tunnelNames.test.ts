@@ -48,8 +48,8 @@ describe("whyUnusable", () => {
     expect(whyUnusable(name, inZone)).toBe(expected);
   });
 
-  it("accepts only names that DNS and one wildcard certificate allow", () => {
-    fc.assert(
+  it("accepts only names that DNS and one wildcard certificate allow", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 70 }), (node) => {
         const name = tunnelHostname(node, null, NAMING) ?? "";
         if (whyUnusable(name, NAMING.zone) !== undefined) return;
@@ -58,8 +58,8 @@ describe("whyUnusable", () => {
     );
   });
 
-  it("accepts every simple label", () => {
-    fc.assert(
+  it("accepts every simple label", async () => {
+    await fc.assert(
       fc.property(fc.stringMatching(/^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/), (node) => {
         const name = tunnelHostname(node, null, NAMING) ?? "";
         expect([name, whyUnusable(name, NAMING.zone)]).toEqual([

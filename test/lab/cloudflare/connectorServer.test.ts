@@ -29,7 +29,7 @@ it("ends the connection if the connector resets its control stream while a reque
   await once(server.listen(0, "127.0.0.1"), "listening");
 
   const streams: ServerHttp2Stream[] = [];
-  const connector = createServer().on("stream", (stream) => {
+  const connector = createServer().on("stream", (stream: ServerHttp2Stream) => {
     streams.push(stream.on("error", () => undefined));
     if (streams.length === 2) streams[0]?.destroy(new Error("gone"));
   });

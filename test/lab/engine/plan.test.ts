@@ -56,7 +56,7 @@ describe("parsePath", () => {
     expect(parsePath(text)).toEqual(expected);
   });
 
-  it("parses what formatPath writes", () => {
+  it("parses what formatPath writes", async () => {
     const step = fc.oneof(
       fc.nat(99),
       fc.string({ minLength: 1 }).filter((key) => key !== "*"),
@@ -65,7 +65,7 @@ describe("parsePath", () => {
       fc.string({ minLength: 1 }).filter((key) => key !== "*"),
       fc.array(step),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(path, ([first, rest]) => {
         expect(parsePath(formatPath([first, ...rest]))).toEqual([first, ...rest]);
       }),
@@ -128,8 +128,8 @@ describe("ignoreChanges", () => {
     );
   });
 
-  it("never modifies its arguments", () => {
-    fc.assert(
+  it("never modifies its arguments", async () => {
+    await fc.assert(
       fc.property(anyMap, anyMap, (olds, news) => {
         const before = JSON.stringify([olds, news]);
         ignoreChanges(
@@ -163,8 +163,8 @@ describe("diffInputs", () => {
     expect(diffInputs(olds, news)).toEqual(expected);
   });
 
-  it("is empty for equal inputs and only for them", () => {
-    fc.assert(
+  it("is empty for equal inputs and only for them", async () => {
+    await fc.assert(
       fc.property(anyMap, (map) => {
         expect(diffInputs(map, structuredClone(map))).toEqual({});
       }),
@@ -271,9 +271,9 @@ describe("deletionRounds", () => {
     ]);
   });
 
-  it("deletes every resource once, and none before its dependents", () => {
+  it("deletes every resource once, and none before its dependents", async () => {
     const graph = fc.array(fc.array(fc.nat(20), { maxLength: 4 }), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(graph, (edges) => {
         const states = edges.map((targets, index) =>
           state(`r${index}`, {

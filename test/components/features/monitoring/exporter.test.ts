@@ -38,7 +38,7 @@ const PATHS = ["tailscale", "cloudflare", "direct"];
 const VERDICTS = { "cut off": 0, last: 1, spare: 2, unknown: null } as const;
 
 describe("the number of failures that would cut off a node", () => {
-  it("is the same in the exporter and in fleet status", () => {
+  it("is the same in the exporter and in fleet status", async () => {
     const names = ["h1", "h2", "h3", "h4", "h5", "relay"];
     const peers = fc.dictionary(
       fc.constantFrom(...names.slice(1)),
@@ -46,9 +46,9 @@ describe("the number of failures that would cut off a node", () => {
       { noNullPrototype: true },
     );
     const declared = fc.subarray(names.slice(0, 5));
-    const cases = fc
-      .sample(fc.record({ watched: peers, declared }), { numRuns: 500, seed: 7 })
-      .map(({ watched, declared: voters }) => ({ watched, voters, node: "h1" }));
+    const cases = (
+      await fc.sample(fc.record({ watched: peers, declared }), { numRuns: 500, seed: 7 })
+    ).map(({ watched, declared: voters }) => ({ watched, voters, node: "h1" }));
     const expected = cases.map(({ watched, voters, node }) => {
       // Forwarders watch every effective voter.
       const effective = voters.filter((name) => name === node || name in watched);

@@ -67,8 +67,8 @@ describe("keysOf", () => {
     expect(at22([known("2026-11-22")], "k1")).toEqual(["2026-11-22*"]);
   });
 
-  it("always keeps a key for each class that is valid for a quarter of its life", () => {
-    fc.assert(
+  it("always keeps a key for each class that is valid for a quarter of its life", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 90 }),
         fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 40 }),

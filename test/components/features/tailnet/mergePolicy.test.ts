@@ -235,7 +235,7 @@ const space = fc.constantFrom(
   "\n// {\n  ",
 );
 const policyText = fc
-  .tuple(policyValue, fc.infiniteStream(space), fc.infiniteStream(fc.boolean()))
+  .tuple(policyValue, fc.iterator(space), fc.iterator(fc.boolean()))
   .map(([value, spaces, commas]) => {
     const gap = () => spaces.next().value as string;
     const write = (item: unknown): string => {
@@ -272,8 +272,8 @@ const read = (text: string) => {
 };
 
 describe("mergePolicy, whatever the policy", () => {
-  it("has the wanted rules, keeps foreign ones with their comments, and is stable", () => {
-    fc.assert(
+  it("has the wanted rules, keeps foreign ones with their comments, and is stable", async () => {
+    await fc.assert(
       fc.property(policyText, part, (text, wanted) => {
         const merged = mergePolicy(text, wanted, "x");
         const value = read(merged);
@@ -289,8 +289,8 @@ describe("mergePolicy, whatever the policy", () => {
     );
   });
 
-  it("replaces one fleet's part with another's without a trace", () => {
-    fc.assert(
+  it("replaces one fleet's part with another's without a trace", async () => {
+    await fc.assert(
       fc.property(policyText, part, part, (text, first, second) => {
         const direct = read(mergePolicy(text, { ...second, tagOwners: {} }, "x"));
         const before = mergePolicy(text, { ...first, tagOwners: {} }, "x");

@@ -48,8 +48,8 @@ describe("groupNames", () => {
     });
   });
 
-  it("keeps every name in one application of at most five, and existing ones in place", () => {
-    fc.assert(
+  it("keeps every name in one application of at most five, and existing ones in place", async () => {
+    await fc.assert(
       fc.property(names, names, (first, second) => {
         const before = groupNames(first, {});
         const after = groupNames(second, before);
@@ -64,8 +64,8 @@ describe("groupNames", () => {
     );
   });
 
-  it("does not depend on the order of names", () => {
-    fc.assert(
+  it("does not depend on the order of names", async () => {
+    await fc.assert(
       fc.property(names, names, (first, second) => {
         const before = groupNames(first, {});
         expect(groupNames([...second].reverse(), before)).toEqual(groupNames(second, before));

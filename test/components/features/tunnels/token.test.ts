@@ -38,8 +38,8 @@ describe("tunnelToken", () => {
     expect(secretInToken(token)).toBe("c2VjcmV0");
   });
 
-  it("returns no secret from an invalid token", () => {
-    fc.assert(
+  it("returns no secret from an invalid token", async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         const found = secretInToken(text);
         expect(found === undefined || typeof found === "string").toBe(true);

@@ -111,17 +111,17 @@ describe("any change of voters", () => {
     [...voters].filter((name) => !dead.includes(name)).length * 2 > voters.length;
   const many = { numRuns: 500 };
 
-  it("keeps the majority at every moment if it is accepted", () => {
+  it("keeps the majority at every moment if it is accepted", async () => {
     const property = fc.property(list, list, some, (from, to, dead) => {
       fc.pre(hasQuorum(from, dead));
       const pair = change(from, to, dead);
       fc.pre(planVoterChange(...pair).kind === "safe");
       replay(...pair);
     });
-    fc.assert(property, many);
+    await fc.assert(property, many);
   });
 
-  it("has steps that are each accepted and safe, and always has some in a healthy fleet", () => {
+  it("has steps that are each accepted and safe, and always has some in a healthy fleet", async () => {
     const property = fc.property(list, list, fc.oneof(fc.constant(""), some), (from, to, dead) => {
       fc.pre(hasQuorum(from, dead));
       const [running, wanted] = change(from, to, dead);
@@ -129,22 +129,22 @@ describe("any change of voters", () => {
       if (dead === "" || steps) expect(steps?.at(-1)).toEqual([...to]);
       steps?.reduce((now, voters) => replay(now, withVoters(wanted, voters)), running);
     });
-    fc.assert(property, many);
+    await fc.assert(property, many);
   });
 
-  it("is completed in one run if it adds or removes one voter of a healthy fleet", () => {
+  it("is completed in one run if it adds or removes one voter of a healthy fleet", async () => {
     const property = fc.property(list, fc.constantFrom(...HOSTS.slice(1)), (from, name) => {
       const to = from.includes(name) ? from.replace(name, "") : from + name;
       expect(planVoterChange(...change(from, to))).toMatchObject({ kind: "safe", waiting: [] });
     });
-    fc.assert(property, many);
+    await fc.assert(property, many);
   });
 
-  it("is accepted if the quorum is lost already", () => {
+  it("is accepted if the quorum is lost already", async () => {
     const property = fc.property(list, list, some, (from, to, dead) => {
       fc.pre(!hasQuorum(from, dead));
       expect(planVoterChange(...change(from, to, dead)).kind).toBe("safe");
     });
-    fc.assert(property, many);
+    await fc.assert(property, many);
   });
 });

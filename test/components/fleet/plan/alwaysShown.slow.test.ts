@@ -1,8 +1,8 @@
 /** Random edits with drift beside them: without `--details`, a plan names each of them, and whatever `up` then restarts or takes away. */
 
-import * as fc from "fast-check";
 import { startApis } from "../../../../cli/lab/tour/apis";
 import { type Facts } from "../../../../components/host/facts";
+import { seededOrder } from "../../../seededOrder";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 import { effectsSince, isAbout, shows, snapshot } from "./effects";
 import { recapOf, screensOf } from "./screens";
@@ -111,13 +111,9 @@ const DRIFT: Record<string, Change<Drift>> = {
   ],
 };
 
-/** Returns the names in a seeded order, in which each occurs once before any occurs again. */
-const drawn = (table: object, count: number): string[] => {
-  const names = Object.keys(table);
-  const orders = fc.shuffledSubarray(names, { minLength: names.length });
-  return fc.sample(orders, { seed: SEED, numRuns: count }).flat();
-};
-const [members, edits, drift] = [OF_MEMBERS, EDITS, DRIFT].map((table) => drawn(table, CASES));
+const [members, edits, drift] = [OF_MEMBERS, EDITS, DRIFT].map((table) =>
+  seededOrder(Object.keys(table), SEED, CASES),
+);
 const cases = Array.from({ length: CASES }, (_, at) => [members![at]!, edits![at]!, drift![at]!]);
 
 /** Returns whether one block of the plan has the text, below or behind the host's name. */

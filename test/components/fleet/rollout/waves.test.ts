@@ -33,7 +33,7 @@ describe("orderRestarts", () => {
     });
   });
 
-  it("lists every host once, for any order of the input", () => {
+  it("lists every host once, for any order of the input", async () => {
     const restart = fc.record({
       name: fc.string({ minLength: 1, maxLength: 4 }),
       isVoter: fc.boolean(),
@@ -41,7 +41,7 @@ describe("orderRestarts", () => {
       keepsRunning: fc.boolean(),
     });
     const hosts = fc.uniqueArray(restart, { selector: ({ name }) => name, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(hosts, (all) => {
         const order = orderRestarts(all);
         const names = [...order.starting, ...order.running, ...order.voter, ...order.worker];

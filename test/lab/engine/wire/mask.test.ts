@@ -23,9 +23,9 @@ describe("secretTexts", () => {
 });
 
 describe("createMasker", () => {
-  it("leaves no part of a secret in a text, plain or escaped", () => {
+  it("leaves no part of a secret in a text, plain or escaped", async () => {
     const secrets = fc.array(fc.string({ minLength: 3, maxLength: 20 }), { maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(secrets, fc.string(), fc.string(), (texts, before, after) => {
         // Texts that the mask itself contains would be found in the result.
         fc.pre(texts.every((text) => !MASK.includes(text)));

@@ -5,8 +5,8 @@ import { markOutputs, remarkSecrets } from "../../../../lab/engine/wire/secrecy"
 import { anyMap, anyValue } from "../values";
 
 describe("secrets", () => {
-  it("are removed by unwrapSecrets and by blindMap", () => {
-    fc.assert(
+  it("are removed by unwrapSecrets and by blindMap", async () => {
+    await fc.assert(
       fc.property(anyMap, (map) => {
         expect(hasSecret(unwrapSecrets(map))).toBe(false);
         expect(hasSecret(blindMap(map))).toBe(false);
@@ -14,8 +14,8 @@ describe("secrets", () => {
     );
   });
 
-  it("have equal content to the plain value, but compare as different", () => {
-    fc.assert(
+  it("have equal content to the plain value, but compare as different", async () => {
+    await fc.assert(
       fc.property(anyValue, (value) => {
         expect(equalContent(secret(value), unwrapSecrets(value))).toBe(true);
         expect(equalValues(secret(unwrapSecrets(value)), unwrapSecrets(value))).toBe(false);

@@ -11,8 +11,8 @@ import {
 import { valueMap } from "./arbitrary";
 
 describe("toStruct and fromStruct", () => {
-  it("return the original value, through bytes", () => {
-    fc.assert(
+  it("return the original value, through bytes", async () => {
+    await fc.assert(
       fc.property(valueMap, (map) => {
         const bytes = toStruct(map).serializeBinary();
         const back = fromStruct(Struct.deserializeBinary(bytes));

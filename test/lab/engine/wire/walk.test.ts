@@ -20,12 +20,12 @@ import {
 import { value, valueMap } from "./arbitrary";
 
 describe("secrets", () => {
-  it("are wrapped once", () => {
-    fc.assert(fc.property(value, (v) => expect(secret(secret(v))).toEqual(secret(v))));
+  it("are wrapped once", async () => {
+    await fc.assert(fc.property(value, (v) => expect(secret(secret(v))).toEqual(secret(v))));
   });
 
-  it("leave no mark when unwrapped, and unwrapping twice changes nothing", () => {
-    fc.assert(
+  it("leave no mark when unwrapped, and unwrapping twice changes nothing", async () => {
+    await fc.assert(
       fc.property(value, (v) => {
         const plain = unwrapSecrets(v);
         expect(hasSecret(plain)).toBe(false);
@@ -34,8 +34,8 @@ describe("secrets", () => {
     );
   });
 
-  it("are found again after unwrapping and marking the same properties", () => {
-    fc.assert(
+  it("are found again after unwrapping and marking the same properties", async () => {
+    await fc.assert(
       fc.property(valueMap, (map) => {
         const keys = secretKeys(map);
         const marked = markSecret(unwrapSecrets(map), keys);
@@ -60,8 +60,8 @@ describe("secrets", () => {
 });
 
 describe("mapValue", () => {
-  it("returns an equal tree when nothing is changed", () => {
-    fc.assert(
+  it("returns an equal tree when nothing is changed", async () => {
+    await fc.assert(
       fc.property(value, (v) =>
         expect(
           equalValues(
@@ -111,8 +111,8 @@ describe("lowerOutputs", () => {
 });
 
 describe("equalValues", () => {
-  it("is true for a copy, and ignores the order of keys", () => {
-    fc.assert(
+  it("is true for a copy, and ignores the order of keys", async () => {
+    await fc.assert(
       fc.property(valueMap, (map) => {
         const reversed = Object.fromEntries(Object.entries(map).reverse());
         expect(equalValues(map, reversed)).toBe(true);

@@ -158,7 +158,7 @@ async function allowed(policy: string, devices: object[]): Promise<Set<string>> 
 
 it("misses no loss, invents none, and is in doubt only about roles", async () => {
   const seen = { certain: 0, doubtful: 0 };
-  const property = fc.asyncProperty(scenario, async ({ policy, edits, devices }) => {
+  const property = fc.property(scenario, async ({ policy, edits, devices }) => {
     const tagOwners = Object.fromEntries(TAGS.map((tag) => [tag, []]));
     const [before = "", after = ""] = [policy, { ...policy, ...edits }].map((one) =>
       JSON.stringify({ ...one, tagOwners }),
