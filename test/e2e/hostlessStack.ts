@@ -93,7 +93,7 @@ export abstract class HostlessStack {
   /** Links a version's folders and its list of settings into the project. */
   useVersion(source: string): void {
     for (const entry of readdirSync(source, { withFileTypes: true })) {
-      if (entry.isDirectory() ? entry.name.startsWith(".") : entry.name !== "Pulumi.yaml") continue;
+      if (entry.isFile() ? entry.name !== "Pulumi.yaml" : entry.name.startsWith(".")) continue;
       rmSync(join(this.folder, "project", entry.name), { force: true });
       symlinkSync(join(source, entry.name), join(this.folder, "project", entry.name));
     }
