@@ -19,7 +19,7 @@ const LANDED = `data/games/synced/w/${DB}`;
 
 const OPEN = `import os, sqlite3, sys
 os.makedirs(os.path.dirname(sys.argv[1]), exist_ok=True)
-db = sqlite3.connect(sys.argv[1], 60, isolation_level=None)
+db = sqlite3.connect(sys.argv[1], timeout=60, isolation_level=None)
 `;
 const TABLE = "CREATE TABLE IF NOT EXISTS games (moves);";
 const GAME = "INSERT INTO games VALUES (randomblob(5000));";

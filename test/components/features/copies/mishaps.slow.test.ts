@@ -30,7 +30,7 @@ const RULES = copiesSettings.copies.parse({
 const TRAINING_FILES = ["data/training/a.npz", "data/training/b.npz", "data/training/c.npz"];
 /** Dies in a transaction that has reached the file, so that the next reader has to roll it back. */
 const KILLED = `import os, sqlite3, sys
-db = sqlite3.connect(sys.argv[1], 60, isolation_level=None)
+db = sqlite3.connect(sys.argv[1], timeout=60, isolation_level=None)
 db.executescript("""PRAGMA journal_mode=delete; INSERT INTO ratings VALUES (1500); PRAGMA cache_size=1; BEGIN;
 DELETE FROM ratings; CREATE TABLE moves AS SELECT randomblob(200000);""")
 os._exit(0)`;
