@@ -1,4 +1,4 @@
-import ora from "ora";
+import type * as Ora from "ora";
 import { clip } from "../../components/shared/columns";
 import { type Progress } from "../../lab/fleet/progress";
 
@@ -15,6 +15,8 @@ export function progress(): VisibleProgress {
   const started = performance.now();
   const stamp = (): string => `${((performance.now() - started) / 1000).toFixed(1).padStart(5)} s`;
   if (process.stderr.isTTY) {
+    // eslint-disable-next-line @typescript-eslint/no-require-imports -- otherwise every command would pay for loading it
+    const { default: ora } = require("ora") as typeof Ora;
     const spinner = ora({ stream: process.stderr }).start();
     return {
       step: (text) => void spinner.stopAndPersist({ symbol: stamp(), text }).start(""),

@@ -1,6 +1,6 @@
 /** Measures, cuts and wraps text by the columns that it takes on a terminal. Pure. */
 
-import stringWidth from "string-width";
+import type * as StringWidth from "string-width";
 
 const ASCII = /^[ -~]*$/;
 const COLOUR = /(\u001b\[[0-9;]*m)/;
@@ -11,7 +11,9 @@ export const LOG_WIDTH = 96;
 
 /** Returns the columns that a line takes: two for a wide character, and none for a colour code. */
 export function columnsOf(line: string): number {
-  return ASCII.test(line) ? line.length : stringWidth(line);
+  if (ASCII.test(line)) return line.length;
+  // eslint-disable-next-line @typescript-eslint/no-require-imports -- loading it takes a tenth of a short command's time
+  return (require("string-width") as typeof StringWidth).default(line);
 }
 
 /** Fills a line with spaces up to `width` columns. */
