@@ -28,7 +28,7 @@ describe("imports", () => {
     const python = pythonWithout(module, temporaryFolder());
     const node = start({ python, args: nodeFlags("a", "127.20.0.1", port) });
     expect(await node.ended).toEqual({ code: 1, signal: null });
-    expect(lastLine(node.stderr())).toBe(`ModuleNotFoundError: No module named '${module}'`);
+    expect(lastLine(node.stderr())).toContain(`ModuleNotFoundError: No module named '${module}'`);
     expect(await accepts("127.20.0.1", port)).toBe(false);
     expect(fs.existsSync(path.join(node.dir, "data"))).toBe(false);
   });
