@@ -157,7 +157,7 @@ export function reportOf(
     : "";
   const head = `# Performance
 
-Run times of ${LABEL}, with its default settings and the Pulumi CLI, beside other tools. \`npm run bench -- fleet\` measures them and writes their tables. The picture shows previews at the lowest latency.
+Run times of ${LABEL}, with its default settings, Node ${parseInt(process.versions.node)} and the Pulumi CLI, beside other tools. \`npm run bench -- fleet\` measures them and writes their tables. The picture shows previews at the lowest latency.
 
 ![Seconds to check all hosts when there is nothing to change](performance.svg)
 
