@@ -68,14 +68,15 @@ function isFresh(folder, name) {
 
 /**
  * A bundle in the checkout finds files and packages from its own location, so the checkout can be moved. A bundle in
- * the user's cache needs the checkout's path, and its folder is named for that path.
+ * the user's cache needs the checkout's path, and its folder is named for that path. It does not look for packages from
+ * `home`, because Node fails if the user may not enter a folder on the way.
  */
 function locationOptions(folder) {
   if (folder === home) return {};
   return {
     define: { __dirname: JSON.stringify(home) },
     banner: {
-      js: `require = require("node:module").createRequire(${JSON.stringify(home + "/")});`,
+      js: `require = require("node:module").createRequire(${JSON.stringify(compiled + "/")});`,
     },
   };
 }
