@@ -78,9 +78,11 @@ describe("new settings", () => {
       expect((await post(mesh)).status).toBe(200);
       await mesh.a.kill("SIGKILL");
       await mesh.a.start();
-      expect([(await post(mesh)).status, (await mesh.a.status()).mistake]).toEqual([
+      // Python's error for deep nesting has the size of the stack, which varies.
+      const withoutSize = (text: unknown) => String(text).replace(/\d+ kB/, "");
+      expect([(await post(mesh)).status, withoutSize((await mesh.a.status()).mistake)]).toEqual([
         200,
-        refusal?.reason,
+        withoutSize(refusal?.reason),
       ]);
       mesh.a.configure({});
       await eventually(async () => ((await mesh.a.status()).mistake === null ? true : undefined));

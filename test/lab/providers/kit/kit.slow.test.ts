@@ -35,6 +35,10 @@ describe("a provider of the kit", () => {
       acceptSecrets: true,
       acceptResources: false,
       acceptOutputs: false,
+      acceptsByteString: false,
+      acceptsOutputsInCall: false,
+      acceptsOutputsInCheck: false,
+      acceptsOutputsInInvoke: false,
       supportsAutonamingConfiguration: false,
     });
     const info = await toy.raw<PluginInfo>("getPluginInfo", new Empty());
