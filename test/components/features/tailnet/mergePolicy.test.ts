@@ -234,8 +234,9 @@ const space = fc.constantFrom(
   " /* , ] */ ",
   "\n// {\n  ",
 );
+const ENDLESS = { minLength: Infinity };
 const policyText = fc
-  .tuple(policyValue, fc.iterator(space), fc.iterator(fc.boolean()))
+  .tuple(policyValue, fc.iterator(space, ENDLESS), fc.iterator(fc.boolean(), ENDLESS))
   .map(([value, spaces, commas]) => {
     const gap = () => spaces.next().value as string;
     const write = (item: unknown): string => {
