@@ -28,7 +28,9 @@ describe("imports", () => {
     const python = pythonWithout(module, temporaryFolder());
     const node = start({ python, args: nodeFlags("a", "127.20.0.1", port) });
     expect(await node.ended).toEqual({ code: 1, signal: null });
-    expect(lastLine(node.stderr())).toContain(`ModuleNotFoundError: No module named '${module}'`);
+    // Python 3.15 suggests a module of a similar name.
+    const error = lastLine(node.stderr()).replace(/\. Did you mean: '\w+'\?$/, "");
+    expect(error).toBe(`ModuleNotFoundError: No module named '${module}'`);
     expect(await accepts("127.20.0.1", port)).toBe(false);
     expect(fs.existsSync(path.join(node.dir, "data"))).toBe(false);
   });
