@@ -5,9 +5,8 @@ import { type Workspace } from "./workspace";
 
 /** Each step is a script for the projects whose ID matches. */
 const STEPS: readonly (readonly [RegExp, string])[] = [
-  // Since 0.14.0, forwarders are the default. These projects go on without them.
+  // Since 0.14.0, forwarders are the default. This project goes on without them.
   [/^0\.1\.0\/checkout$/, "pulumi config set --stack prod --path p2p:paths.enabled false"],
-  [/\/component$/, "sed -i.bak 's/const unprobed = {/& paths: { enabled: false },/' src/index.js"],
   // Certificates replace the shared secret.
   [
     /^0\.2\.0\/wrapper$/,
