@@ -88,6 +88,11 @@ def direct(lines: list[str]) -> dict[str, str]:
     return found
 
 
+def marker_of(line: str) -> str:
+    """Returns the condition after a requirement's semicolon, or an empty text."""
+    return line.partition(" --")[0].partition(";")[2].strip()
+
+
 def wheel_of(path: str) -> tuple[str, str]:
     """Returns the package's name and version, from the name of a wheel's file."""
     name, _, rest = os.path.basename(path).partition("-")
@@ -95,12 +100,17 @@ def wheel_of(path: str) -> tuple[str, str]:
 
 
 def with_former_wheels(lines: list[str], former: list[str]) -> list[str]:
-    """Replaces each line of a wheel on this disk by the line that `former` has for its package."""
+    """Replaces the line of each wheel on this disk by `former`'s for that package and marker."""
     new, old = (
-        {name: line for name, line in direct(some).items() if ".whl" in line and "://" not in line}
+        {
+            (name, marker_of(line)): line
+            for line in some
+            if ".whl" in line and "://" not in line
+            for name in direct([line])
+        }
         for some in (lines, former)
     )
-    replaced = {new[name]: old[name] for name in new.keys() & old.keys()}
+    replaced = {new[key]: old[key] for key in new.keys() & old.keys()}
     return [replaced.get(line, line) for line in lines]
 
 
@@ -139,8 +149,14 @@ def lines_of(
         raise Failed(f"p2p:requirements: {path} includes itself; remove that line")
     if not os.path.isfile(path):
         raise Failed(f"p2p:requirements: there is no file {path}; correct the line that names it")
-    text = files.text_of(path).lstrip("\ufeff").replace("\r\n", "\n").replace("\t", " ")
-    code = "\n".join((" " + line).partition(" #")[0].strip() for line in text.splitlines())
+    try:
+        text = (files.read(path) or b"").decode("utf-8-sig").replace("\t", " ")
+    except UnicodeDecodeError:
+        raise Failed(
+            f"p2p:requirements: {path} is in another encoding than UTF-8, such as the UTF-16 that "
+            "Windows PowerShell writes; save it as UTF-8"
+        ) from None
+    code = "\n".join(re.sub(r"(^|\s)#.*", "", line).strip() for line in text.splitlines())
     lines = []
     for line in filter(None, code.replace("\\\n", " ").splitlines()):
         option = next((option for option in INCLUDES if line.startswith(option)), None)

@@ -128,6 +128,18 @@ class Requirements(unittest.TestCase):
         )
         self.assertEqual(requirements.names(found.lines), ["a-b"])
 
+    def test_a_file_in_another_encoding_is_named_also_if_it_is_included(self):
+        root = tree({"all.txt": "-r more.txt\n"})
+        for encoding in "utf-16", "utf-32", "cp1252":
+            with open(root + "/more.txt", "w", encoding=encoding) as file:
+                file.write("numpy  # für alle\r\n")
+            with self.assertRaisesRegex(Failed, "more.txt is in another encoding than UTF-8"):
+                requirements.read({"file": "all.txt"}, root)
+
+    def test_what_editors_add_is_not_part_of_a_line(self):
+        root = tree({"all.txt": "\ufeff-r\tmore.txt\u00a0# why\r\n", "more.txt": "\ufeffa\rb\r"})
+        self.assertEqual(requirements.read({"file": "all.txt"}, root).lines, ["a", "b"])
+
     def test_a_file_that_includes_itself_is_an_error(self):
         with self.assertRaisesRegex(Failed, "includes itself"):
             requirements.read({"file": "a.txt"}, tree({"a.txt": "-r ./a.txt"}))
