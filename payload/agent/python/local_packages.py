@@ -29,8 +29,8 @@ LINE = re.compile(
 class Package:
     """`kind` is "editable", "named", or "offered" for a wheel in a folder of `--find-links`."""
 
-    def __init__(self, path: str, kind: str) -> None:
-        self.path, self.kind = path, kind
+    def __init__(self, path: str, kind: str, marker: str = "") -> None:
+        self.path, self.kind, self.marker = path, kind, marker
 
     def counted(self) -> list[str]:
         """Returns the paths whose change makes pip install something else."""
@@ -38,10 +38,18 @@ class Package:
         return [f"{self.path}/{name}" for name in PACKAGING_FILES] if is_editable else [self.path]
 
     def line(self) -> str:
-        """Returns a line of requirements that names it, whatever characters its path has."""
+        """
+        Returns a line of requirements that asks for it again, whatever characters its path has.
+        pip decides whether the marker applies, and which of the offered wheels fits this host.
+        """
         from pathlib import Path
 
-        return (EDITABLE if self.kind == "editable" else "") + Path(self.path).as_uri()
+        if self.kind == "offered":
+            return "==".join(requirements.wheel_of(self.path))
+        url = Path(self.path).as_uri()
+        if self.kind == "editable":
+            return EDITABLE + url
+        return f"{url} ; {self.marker}" if self.marker else url
 
 
 def named_by(line: str, folder: str) -> Iterator[Package]:
@@ -53,7 +61,9 @@ def named_by(line: str, folder: str) -> Iterator[Package]:
     if found["links"]:
         yield from (Package(f"{path}/{name}", "offered") for name in wheels_in(path))
     elif os.path.exists(path):
-        yield Package(path, "editable" if found["editable"] else "named")
+        yield Package(
+            path, "editable" if found["editable"] else "named", requirements.marker_of(line)
+        )
 
 
 def staged_checkout(ai_service: str) -> str | None:

@@ -31,6 +31,8 @@ NEXT_PYTHON = NEXT_VENV + "/bin/python"
 PIP_SECONDS = 720
 PIP_SECONDS_ON_MAC = 3600
 TIMEOUT_EXIT_CODE = 124
+# These files of a package's metadata say how pip has installed it.
+PIP_NOTES = ("RECORD", "REQUESTED", "direct_url.json")
 
 
 def copy_venv(wanted: runtime.Wanted, former: set[str], mirror: str | None) -> bool:
@@ -43,15 +45,16 @@ def copy_venv(wanted: runtime.Wanted, former: set[str], mirror: str | None) -> b
         return False
     shutil.copytree(VENV, NEXT_VENV, symlinks=True, copy_function=link_or_copy)
     names = requirements.names([requirements.unconstrained(line) for line in former])
-    stale = sorted(own_packages() & set(names))
+    stale = sorted(own_packages().keys() & names)
     if not stale:
         return True
     command = [*venv.pip_command(spec, mirror, NEXT_PYTHON), "uninstall", "--yes", *stale]
     return as_user.pip(command, spec["user"], 120, pip_config.variables(spec))[0] == 0
 
 
-def own_packages() -> set[str]:
-    return set(distributions.find(files.matching(NEXT_VENV + "/lib/*/site-packages")))
+def own_packages() -> dict[str, str]:
+    """Maps the names of the next venv's own packages to their metadata paths."""
+    return distributions.find(files.matching(NEXT_VENV + "/lib/*/site-packages"))
 
 
 def link_or_copy(source: str, target: str) -> None:
@@ -79,8 +82,8 @@ def install_requirements(
     cwd = wanted.pip_folder(asked)
     pip(wanted, ["-r", file], mirror, cwd)
     # Force-install the URL requirements that pip skipped because the base Python has that version.
-    direct = requirements.direct(lines)
-    skipped = [direct[name] for name in sorted(set(direct) - own_packages())]
+    own = own_packages()
+    skipped = [line for line in lines if requirements.direct([line]).keys() - own]
     if skipped:
         file = write_lines(index_options(lines) + skipped, wanted)
         pip(wanted, ["--no-deps", "--ignore-installed", "-r", file], mirror, cwd)
@@ -96,13 +99,17 @@ def install_changed(
     Installs the checkout's changed packages into the copy of the venv whose record is `live`. pip
     would skip a wheel whose version is installed. Returns whether nothing else is left to install.
     """
-    changed = runtime.changed_packages(wanted, asked, live)
+    changed = [
+        one.line()
+        for one in runtime.changed_packages(wanted, asked, live)
+        if one.kind != "offered" or is_found_by_name(one.path)
+    ]
     if not changed:
         return False
     before = dependencies()
     # Paths have no hashes. If the requirements have some, they have changed, and are checked next.
     options = [one for one in index_options(wanted.pip_lines(asked)) if one != "--require-hashes"]
-    file = write_lines(options + [one.line() for one in changed], wanted)
+    file = write_lines(options + changed, wanted)
     forced = ["--no-deps", "--force-reinstall", "--no-cache-dir", "-r", file]
     pip(wanted, forced, mirror, wanted.pip_folder(asked))
     is_intact = live["versions"].items() <= distributions.versions(search_path(wanted)).items()
@@ -111,8 +118,38 @@ def install_changed(
 
 def dependencies() -> dict[str, list[str]]:
     """Returns what each of the next venv's own packages requires."""
-    found = distributions.find(files.matching(NEXT_VENV + "/lib/*/site-packages"))
-    return {name: distributions.headers(path, "Requires-Dist") for name, path in found.items()}
+    found = own_packages().items()
+    return {name: distributions.headers(path, "Requires-Dist") for name, path in found}
+
+
+def is_found_by_name(wheel: str) -> bool:
+    """Tells whether pip has searched for a wheel's package, and installed it into the next venv."""
+    path = own_packages().get(requirements.wheel_of(wheel)[0])
+    return path is not None and not os.path.exists(path + "/direct_url.json")
+
+
+def has_same_files() -> bool:
+    """Tells whether the next venv's packages have the same files as the active venv's."""
+    import filecmp
+
+    paths = package_files(VENV)
+    return paths == package_files(NEXT_VENV) and all(
+        os.path.samefile(VENV + path, NEXT_VENV + path)
+        or filecmp.cmp(VENV + path, NEXT_VENV + path, shallow=False)
+        for path in paths
+    )
+
+
+def package_files(folder: str) -> set[str]:
+    """Returns the paths in a venv's subfolders, without what differs with each installation."""
+    paths = (
+        f"{top}/{name}"
+        for top, _, names in os.walk(folder)
+        if top != folder and os.path.basename(top) != "__pycache__"
+        for name in names
+        if not (top.endswith(".dist-info") and name in PIP_NOTES)
+    )
+    return {path[len(folder) :] for path in paths if os.path.isfile(path)}
 
 
 def index_options(lines: list[str]) -> list[str]:

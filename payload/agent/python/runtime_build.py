@@ -251,11 +251,11 @@ def build_anew(
     try:
         record = populate(wanted, live, mirror)
         downloads.discard()
+        next_venv.relocate()
         if is_equivalent(wanted, record, live):
             runtime_switch.discard()
             runtime.save(VENV, record)
             return None
-        next_venv.relocate()
         # Sync pip's files to disk before writing the record, which declares the venv complete.
         atomic.flush_tree(NEXT_VENV)
         files.write(HELD_RECORD, json.dumps(record, sort_keys=True).encode())
@@ -289,8 +289,11 @@ def is_equivalent(wanted: runtime.Wanted, record: dict[str, Any], live: runtime.
         return False
     places = [place.replace(VENV, NEXT_VENV, 1) for place in record["searchPath"]]
     is_same = installed(places, NEXT_VENV) == installed(live["searchPath"], VENV)
-    is_same = is_same and not runtime.changed_packages(wanted, wanted.requirements(), live)
-    return is_same and has_same_sources(wanted, live)
+    if not is_same or not has_same_sources(wanted, live):
+        return False
+    # A changed package may be meant for another platform. An editable one has its files elsewhere.
+    kinds = {one.kind for one in runtime.changed_packages(wanted, wanted.requirements(), live)}
+    return not kinds or ("editable" not in kinds and next_venv.has_same_files())
 
 
 def installed(places: list[str], folder: str) -> dict[str, tuple[str | None, bool]]:

@@ -46,6 +46,8 @@ def from_numpy(array):
 """
 NUMPY = "__version__ = {!r}; ones = lambda count, kind: [1] * count"
 IMPORTS = ROOT + "/imports-of-torch"
+OWN = "ai-service/wheels/rules-1-py3-none-any.whl"
+MAC = "ai-service/wheels/rules-1-py3-none-macosx_11_0_arm64.whl"
 
 
 # As the real one on a host with a CUDA toolkit, it finds its libraries only beside itself.
@@ -252,6 +254,29 @@ class Builds(unittest.TestCase):
         self.assertFalse(self.deploy({other: wheel("other", "1", "BUILD = 2")}))
         self.assertTrue(self.deploy({used: wheel("rules", "1", "BUILD = 2")}))
         self.assertEqual(self.build_of("rules"), "2")
+
+    def rebuild_for_each_platform(self, listed):
+        first = {OWN: wheel("rules", "1", "BUILD = 1"), MAC: wheel("rules", "1", "BUILD = 'mac'")}
+        self.deploy({"ai-service/requirements.txt": listed, **first})
+        self.assertFalse(self.deploy({MAC: wheel("rules", "1", "BUILD = 'mac 2'")}))
+        self.assertEqual(self.build_of("rules"), "1")
+        self.assertTrue(self.deploy({**first, OWN: wheel("rules", "1", "BUILD = 2")}))
+        self.assertEqual(self.build_of("rules"), "2")
+
+    def test_pip_chooses_among_rebuilt_wheels_by_their_markers(self):
+        self.put_into_image("rules", "1", "BUILD = 'image'")
+        self.rebuild_for_each_platform(
+            f'../{OWN} ; sys_platform != "win32"\n../{MAC};sys_platform == "win32"\n'
+        )
+
+    def test_pip_chooses_among_rebuilt_wheels_by_their_tags(self):
+        self.rebuild_for_each_platform("--find-links wheels\nrules\n")
+
+    def test_a_rebuilt_wheel_that_its_marker_excludes_is_not_installed(self):
+        listed = {"ai-service/requirements.txt": f'../{OWN} ; sys_platform == "win32"\n'}
+        self.deploy({**listed, OWN: wheel("rules", "1", "BUILD = 1")})
+        self.assertFalse(self.deploy({OWN: wheel("rules", "1", "BUILD = 2")}))
+        self.assertEqual(files.matching(VENV + "/lib/*/site-packages/rules*"), [])
 
     def test_a_folder_counts_whole_and_an_editable_one_by_its_packaging(self):
         texts = {"ai-service/requirements.txt": "../libs/rules\n-e ../libs/tools\n"}
