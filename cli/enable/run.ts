@@ -66,7 +66,7 @@ export async function runEnable(words: readonly string[], options: EnableOptions
       trust: trust?.json ?? null,
     });
   if (!options.dryRun && missing.length > 0 && !trust?.isComplete)
-    say(nextCommand(missing, options));
+    say(nextCommand(missing, options, trust));
   else if ((isWritten || trust) && errors.length === 0) say(nextCommand([], options));
   process.exitCode = isDone ? 0 : 1;
 }

@@ -166,8 +166,7 @@ async function pinKeysOf(
   const input = options.from === "-" ? openTerminal() : undefined;
   const trust = await pinMissing(missing, inventory, written, { ...options, input });
   input?.destroy();
-  if (trust && !options.json)
-    process.stderr.write(`${nextCommand(trust.isComplete ? [] : missing, options)}\n`);
+  if (trust && !options.json) process.stderr.write(`${nextCommand(missing, options, trust)}\n`);
   return trust;
 }
 

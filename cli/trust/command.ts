@@ -18,13 +18,19 @@ export function trustCommand(): Command {
     .addOption(inventoryOption())
     .addOption(stackOption())
     .option("-y, --yes", "record without asking")
-    .option("--replace <host>", "replace a different recorded key; repeatable", collect, [])
+    .option(
+      "--replace <host>",
+      "accept a key that differs from the inventory's or known_hosts'; repeatable",
+      collect,
+      [],
+    )
     .option("--renew <host>", "create new host keys on a host with a copied disk, and record them")
     .option("--json", "print JSON (docs/reference/json.md); records only with --yes")
     .addHelpText(
       "after",
       notes(
         "Compare a fingerprint with what the host's console or provider shows before you record it.",
+        "A key that ~/.ssh/known_hosts contradicts needs --replace. One that it revokes is never recorded.",
         "Exit codes: 0 every host asked for is recorded, 1 some are not, 2 wrong usage.",
       ),
     )

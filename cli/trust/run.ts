@@ -1,6 +1,7 @@
 /** Scans the hosts, compares their keys, asks for confirmation and records them. */
 
 import { type TrustOptions, pinKeys } from "../shared/hostKeys/pinKeys";
+import { nextCommand } from "../shared/hostKeys/pinMissing";
 import { planOrErrors, readInventory } from "../shared/inventory/inventoryFile";
 import { chooseHosts } from "../shared/remote/choose";
 import { loadStackContext } from "../shared/stack/settings";
@@ -19,7 +20,9 @@ export async function runTrust(names: readonly string[], options: TrustOptions):
   const { fleet, plan } = planned;
   reportFaults(plan);
   const chosen = chooseHosts([...names, ...options.replace], options.all ?? false, fleet, plan);
-  const { json, isComplete } = await pinKeys(chosen, file, text, options);
-  if (options.json) printJson(json);
-  process.exitCode = isComplete ? 0 : 1;
+  const pinned = await pinKeys(chosen, file, text, options);
+  if (options.json) printJson(pinned.json);
+  else if (pinned.disputed.length > 0)
+    process.stdout.write(`${nextCommand(pinned.disputed, options, pinned)}\n`);
+  process.exitCode = pinned.isComplete ? 0 : 1;
 }

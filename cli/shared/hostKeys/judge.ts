@@ -1,4 +1,4 @@
-/** Compares a host's key with the recorded one. */
+/** Compares a host's key with the recorded one, and with those of the operator's known_hosts. */
 
 import { type ScanResult } from "../../../components/host/connector";
 import {
@@ -8,6 +8,7 @@ import {
   parseHostKey,
 } from "../../../components/ssh/hostKey";
 import { type Connection } from "../../../hosts/plan/types";
+import { type KnownKeys } from "./knownHosts";
 
 export interface ShownKey {
   readonly type: string;
@@ -27,12 +28,17 @@ export type KeyJudgement =
       readonly shown: ShownKey;
       readonly recorded: ShownKey;
     }
+  /** No key is recorded yet, and known_hosts has another of this type. It is recorded only on request. */
+  | { readonly outcome: "disputed"; readonly shown: ShownKey; readonly known: ShownKey }
+  /** known_hosts revokes the key, so it is not even recorded on request. */
+  | { readonly outcome: "revoked"; readonly shown: ShownKey }
   | { readonly outcome: "not-reached"; readonly reason: string; readonly address?: string };
 
 export function judge(
   scan: ScanResult,
   connection: Pick<Connection, "host" | "port" | "hostKey"> | undefined,
   replace: boolean,
+  known: KnownKeys,
 ): KeyJudgement {
   if (!scan.ok) {
     const address = connection && `${connection.host}, port ${connection.port}`;
@@ -41,8 +47,15 @@ export function judge(
   const shown = describe(scan.key);
   const recordedKey = connection?.hostKey ? parseHostKey(connection.hostKey) : undefined;
   const key = formatHostKey(scan.key);
-  if (!recordedKey) return { outcome: "new", key, shown };
-  if (recordedKey.bytes.equals(scan.key.bytes)) return { outcome: "unchanged", shown };
+  const isShown = ({ bytes }: HostKey): boolean => bytes.equals(scan.key.bytes);
+  if (known.revoked.some(isShown)) return { outcome: "revoked", shown };
+  if (!recordedKey) {
+    const other = known.accepted.find(({ type }) => type === scan.key.type);
+    return other && !replace && !known.accepted.some(isShown)
+      ? { outcome: "disputed", shown, known: describe(other) }
+      : { outcome: "new", key, shown };
+  }
+  if (isShown(recordedKey)) return { outcome: "unchanged", shown };
   const recorded = describe(recordedKey);
   return replace
     ? { outcome: "replaced", key, shown, recorded }

@@ -8,6 +8,7 @@ import { type Chosen } from "../remote/choose";
 import { canAsk, confirm } from "../terminal/confirm";
 import { probeProgress } from "../terminal/progress";
 import { judge, type KeyJudgement } from "./judge";
+import { knownKeysOf } from "./knownHosts";
 import { type KeyToRecord, recordHostKeys } from "./record";
 import { renderJudgements } from "./render";
 
@@ -26,6 +27,10 @@ export interface Pinned {
   readonly json: object;
   /** Every host has its key in the file. */
   readonly isComplete: boolean;
+  /** These hosts' keys were written. */
+  readonly recorded: readonly string[];
+  /** The operator's known_hosts has other keys for these hosts. */
+  readonly disputed: readonly string[];
 }
 
 export interface KeyPinOptions extends Pick<TrustOptions, "replace" | "yes" | "json"> {
@@ -59,12 +64,12 @@ export async function pinKeys(
     });
     rounds.push(await pinRound(later, file, first.text, options));
   }
+  const hosts = rounds.flatMap((round) => round.hosts);
+  const recorded = rounds.flatMap((round) => [...round.recorded.keys()]);
   return {
-    json: {
-      file,
-      hosts: Object.fromEntries(rounds.flatMap(({ hosts }) => hosts)),
-      recorded: rounds.reduce((sum, { recorded }) => sum + recorded.size, 0),
-    },
+    json: { file, hosts: Object.fromEntries(hosts), recorded: recorded.length },
+    recorded,
+    disputed: hosts.flatMap(([name, { outcome }]) => (outcome === "disputed" ? name : [])),
     isComplete: rounds.every(({ isComplete }) => isComplete),
   };
 }
@@ -75,7 +80,10 @@ interface Round {
   /** Has the new key of each host. */
   readonly recorded: ReadonlyMap<string, string>;
   /** Entries for the JSON. */
-  readonly hosts: readonly (readonly [string, object])[];
+  readonly hosts: readonly (readonly [
+    string,
+    KeyJudgement & { readonly refused: string | null },
+  ])[];
   readonly isComplete: boolean;
 }
 
@@ -96,7 +104,7 @@ async function pinRound(
   const recorded = new Map(isConfirmed ? fresh.map(([name, { key }]) => [name, key]) : []);
   if (!options.json) report(file, recorded.size, refused);
   const isMissing = [...judgements.values()].some(({ outcome }) =>
-    ["changed", "not-reached"].includes(outcome),
+    ["changed", "disputed", "revoked", "not-reached"].includes(outcome),
   );
   return {
     text: isConfirmed ? after : text,
@@ -130,7 +138,8 @@ async function scanAndJudge(
   return new Map(
     chosen.map(({ name, connection }) => {
       const scan = scans.get(name) ?? noAddress;
-      return [name, judge(scan, connection, replace.includes(name))];
+      const known = connection && scan.ok ? knownKeysOf(connection) : { accepted: [], revoked: [] };
+      return [name, judge(scan, connection, replace.includes(name), known)];
     }),
   );
 }

@@ -35,14 +35,26 @@ export async function pinMissing(
   return pinKeys(chooseHosts(missing, false, fleet, plan), file, text, { ...options, replace: [] });
 }
 
-/** Names the next command: `fleet trust` while hosts still lack a key, and otherwise `fleet up`. */
+/**
+ * Names the next command: `fleet trust` while hosts still lack a key, and otherwise `fleet up`.
+ * @param missing the hosts that had no key before `pinned`
+ */
 export function nextCommand(
-  unpinned: readonly string[],
+  missing: readonly string[],
   { file, stack }: InventoryOptions,
+  pinned?: Pinned,
 ): string {
+  const { recorded = [], disputed = [] } = pinned ?? {};
+  const words = missing
+    .filter((name) => !recorded.includes(name))
+    .flatMap((name) => (disputed.includes(name) ? ["--replace", name] : name));
+  const advice =
+    disputed.length > 0
+      ? "Compare the fingerprints with those in the provider's console. To record them"
+      : "To record the SSH keys";
   const step =
-    unpinned.length > 0
-      ? change("To record the SSH keys", commandLine({ file, stack }, "trust", ...unpinned))
+    words.length > 0
+      ? change(advice, commandLine({ file, stack }, "trust", ...words))
       : change("To apply the edit", commandLine({ stack }, "up"));
   return renderNext([step], asText(Infinity)).join("\n");
 }

@@ -4,12 +4,15 @@ import { commandLine } from "../../../components/fleet/next/commandLine";
 import { quote } from "../../../hosts/finding";
 import { colour } from "../terminal/terminal";
 import { type KeyJudgement, type ShownKey } from "./judge";
+import { KNOWN_HOSTS } from "./knownHosts";
 
 const WORD: Readonly<Record<KeyJudgement["outcome"], (text: string) => string>> = {
   new: colour.green,
   unchanged: colour.dim,
   replaced: colour.yellow,
   changed: colour.red,
+  disputed: colour.red,
+  revoked: colour.red,
   "not-reached": colour.red,
 };
 
@@ -31,6 +34,7 @@ export function renderJudgements(judgements: ReadonlyMap<string, KeyJudgement>):
 }
 
 function linesOf(name: string, judgement: KeyJudgement): string[] {
+  const replace = commandLine({}, "trust", "--replace", name);
   switch (judgement.outcome) {
     case "new":
     case "unchanged":
@@ -38,9 +42,19 @@ function linesOf(name: string, judgement: KeyJudgement): string[] {
     case "replaced":
       return twoKeys(judgement);
     case "changed":
+      return [...twoKeys(judgement), `if the host was rebuilt: ${replace}`];
+    case "disputed":
       return [
-        ...twoKeys(judgement),
-        `if the host was rebuilt: ${commandLine({}, "trust", "--replace", name)}`,
+        `known ${keyText(judgement.known)}`,
+        `shown ${keyText(judgement.shown)}`,
+        `${KNOWN_HOSTS} has another key for this address, so ssh refuses the host`,
+        `if the address belongs to a new machine: ${replace}`,
+      ];
+    case "revoked":
+      return [
+        keyText(judgement.shown),
+        `${KNOWN_HOSTS} revokes this key; give the host new keys, or delete that line`,
+        `after that: ${replace}`,
       ];
     case "not-reached":
       return [judgement.reason, ...(judgement.address ? [`at ${judgement.address}`] : [])];
