@@ -230,8 +230,7 @@ class Follower<In extends World> {
 }
 
 /**
- * Follows the screens from a command on, and fails with the findings and the screens. `FOLLOW_LOG` names a folder that
- * gets the screens of every scenario.
+ * Follows the screens from a command on, and fails with the findings and the screens.
  * @param healthy what the fleet's screens have said before the trouble
  */
 export async function expectHelp<In extends World>(
@@ -243,12 +242,16 @@ export async function expectHelp<In extends World>(
   if (scenario.cause) expect(inOneLine(healthy)).not.toMatch(scenario.cause);
   const follower = new Follower(world, scenario);
   await follower.follow(start);
-  const { findings, transcript } = follower;
-  const report = `${[...findings].map((finding) => `- ${finding}\n`).join("")}\n${transcript}`;
+  report(`${scenario.title}.${start[0]}`, follower.findings, follower.transcript);
+}
+
+/** Fails if there are findings. `FOLLOW_LOG` names a folder that gets the screens of every scenario. */
+export function report(title: string, findings: ReadonlySet<string>, transcript: string): void {
+  const text = `${[...findings].map((finding) => `- ${finding}\n`).join("")}\n${transcript}`;
   const folder = process.env["FOLLOW_LOG"];
   if (folder) {
     mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, `${scenario.title}.${start[0]}`.replace(/[^\w.]+/g, "-")), report);
+    writeFileSync(join(folder, title.replace(/[^\w.]+/g, "-")), text);
   }
-  if (findings.size > 0) throw new Error(report);
+  if (findings.size > 0) throw new Error(text);
 }

@@ -11,6 +11,7 @@ export interface Step {
 
 const FLEET = "npx fleet ";
 const COMMAND_LINE = /^ {7}\S/;
+const NUMBER = /^ {1,2}\d+\. /;
 const BEGINS_ACTION = /^ +(\d+\. |Or )|^ {2}\S/;
 
 export const inOneLine = (text: string): string => text.replace(/\s+/g, " ").trim();
@@ -22,11 +23,17 @@ export function nextBlock(screen: string): string[] {
 }
 
 /** Returns the first step without its alternatives. */
-export function firstStep(screen: string): Step | undefined {
-  const [first, ...rest] = nextBlock(screen);
-  if (first === undefined) return undefined;
+export const firstStep = (screen: string): Step | undefined => allSteps(screen)[0];
+
+/** Returns the steps that a screen shows, without their alternatives. */
+export function allSteps(screen: string): Step[] {
+  const block = nextBlock(screen);
+  return block.flatMap((line, index) => (NUMBER.test(line) ? stepAt(block.slice(index)) : []));
+}
+
+function stepAt([first = "", ...rest]: readonly string[]): Step {
   const end = rest.findIndex((line) => BEGINS_ACTION.test(line));
-  const lines = [first.replace("1.", ""), ...(end < 0 ? rest : rest.slice(0, end))];
+  const lines = [first.replace(NUMBER, ""), ...(end < 0 ? rest : rest.slice(0, end))];
   const command = lines.find((line) => COMMAND_LINE.test(line));
   const advice = inOneLine(lines.filter((line) => line !== command).join(" "));
   return { advice, commands: commandsOf(command?.trim() ?? ""), text: inOneLine(lines.join(" ")) };
@@ -57,7 +64,8 @@ export function effectOf(words: readonly string[]): "looks" | "changes" | undefi
     const remote = remoteCommand(words);
     return LOOKS_ON_HOST.test(remote) ? "looks" : /^kill /.test(remote) ? "changes" : undefined;
   }
-  if (verb === "leader") return words.includes("--accept-loss") ? "changes" : "looks";
+  if (verb === "leader")
+    return words.includes("--accept-loss") || words.includes("--write") ? "changes" : "looks";
   if (verb === "repair") return words.includes("--resume") ? "changes" : undefined;
   return LOOKS.includes(verb) ? "looks" : CHANGES.includes(verb) ? "changes" : undefined;
 }

@@ -67,6 +67,7 @@ export class Project {
     const settings = {
       ...this.fleet.settings,
       identitySecret: { secure: "unread" },
+      ...("clusterToken" in this.fleet.settings && { clusterToken: { secure: "unread" } }),
       source: { repository: "file:///repo", commit },
       env: { STEP: step },
     };
