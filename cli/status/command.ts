@@ -38,8 +38,8 @@ export function statusCommand(): Command {
       "after",
       notes(
         "For a healthy node, the time is the start of its daemon. For others, it is the first of the successive probes that found this state; results are stored in ~/.cache/p2p-fleet.",
-        "With --limit, all hosts are still probed, because the quorum and the leader depend on them.",
-        "Exit codes: 0 every node is HEALTHY, 1 some are not, there is no leader or more than one, a tunnel's name is open to everybody, or --strict finds problems (docs/reference/status.md#problems), 2 wrong usage, 3 the voters have no quorum. With a host, they are those of fleet why.",
+        "With --limit, all hosts are still probed, because the quorum and the leader depend on them. The figures and the exit code are those of the chosen hosts.",
+        "Exit codes: 0 every node is HEALTHY, 1 some are not, the entry of an enabled host has an error, there is no leader or more than one, a tunnel's name is open to everybody, or --strict finds problems (docs/reference/status.md#problems), 2 wrong usage, 3 the voters have no quorum. With a host, they are those of fleet why.",
         "Example: fleet status --watch --html /srv/www/fleet.html",
       ),
     )

@@ -1,6 +1,8 @@
-/** Renders the building blocks of the status page. Arguments and results are HTML, except for the argument of `time`. */
+/** Renders the building blocks of the status page. Results are HTML, and so are arguments, unless they are called text or names. */
 
+import { hash } from "node:crypto";
 import { minute } from "../../components/fleet/report/text";
+import { isCut } from "../../components/shared/hostList";
 import { escapeHtml } from "../../components/shared/html";
 
 export interface Column<Row> {
@@ -13,7 +15,11 @@ export interface Column<Row> {
 }
 
 /** Renders a table, without the columns that have no content. */
-export function table<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): string {
+export function table<Row>(
+  columns: readonly Column<Row>[],
+  rows: readonly Row[],
+  rowId?: (row: Row) => string,
+): string {
   const below = columns.filter(({ kind }) => kind === "below");
   const filled = columns
     .filter(({ kind }) => kind !== "below")
@@ -29,9 +35,55 @@ export function table<Row>(columns: readonly Column<Row>[], rows: readonly Row[]
     const more = texts.map(
       (html) => `<tr class="below"><td class="text" colspan="${filled.length}">${html}</td></tr>`,
     );
-    return `<tr>${row.join("")}</tr>${more.join("")}`;
+    return `<tr${rowId ? ` id="${rowId(one)}"` : ""}>${row.join("")}</tr>${more.join("")}`;
   });
   return `<table>\n<thead><tr>${head}</tr></thead>\n<tbody>\n${body.join("\n")}\n</tbody>\n</table>`;
+}
+
+/** Returns an ID that stays the same in the next page of `--watch`, whatever characters the text has. */
+export const idOf = (kind: string, text: string): string =>
+  `${kind}-${hash("sha256", text).slice(0, 12)}`;
+
+/** The ID of the table of hosts, which has every host's details. */
+export const HOSTS_ID = "hosts";
+
+/** Renders something that the reader can open. The page's script finds it by its ID after a reload. */
+export const fold = (id: string, summary: string, html: string): string =>
+  `<details id="${id}"><summary>${summary}</summary>${html}</details>`;
+
+/** Matches the words with which `hostList` and `alike` leave hosts out. */
+const LEFT_OUT = /\band \d+ more\b|\bsimilar on the others\b/g;
+
+/** Escapes a text, and links its words for hosts that are left out to the element that has them. */
+export const linked = (text: string, target = HOSTS_ID): string =>
+  escapeHtml(text).replace(LEFT_OUT, `<a href="#${target}">$&</a>`);
+
+/** Renders a link to a host's row. */
+export const hostLink = (name: string, text = name): string =>
+  `<a href="#${idOf("host", name)}">${escapeHtml(text)}</a>`;
+
+const SHOWN_HOSTS = 3;
+
+/** Renders the first names, with the others in a fold. */
+export function foldedNames(id: string, names: readonly string[], render = escapeHtml): string {
+  const list = (some: readonly string[]): string => some.map((name) => render(name)).join(", ");
+  if (!isCut(names, SHOWN_HOSTS)) return list(names);
+  const rest = names.slice(SHOWN_HOSTS);
+  return `${list(names.slice(0, SHOWN_HOSTS))} ${fold(id, `and ${rest.length} more`, list(rest))}`;
+}
+
+/** Renders a list, whose items after the first few are folded. */
+export function foldedList(
+  id: string,
+  kind: string,
+  items: readonly string[],
+  shown: number,
+): string {
+  const list = (some: readonly string[]): string =>
+    `<ul class="${kind}">${some.map((item) => `<li>${item}</li>`).join("")}</ul>`;
+  const rest = items.slice(shown);
+  const folded = rest.length === 0 ? "" : fold(id, `and ${rest.length} more`, list(rest));
+  return items.length === 0 ? "" : list(items.slice(0, shown)) + folded;
 }
 
 export function small(html: string): string {

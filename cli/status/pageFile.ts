@@ -22,9 +22,9 @@ export class PageFile {
     this.refuseOtherContent();
   }
 
-  show(status: FleetStatus, adviser: Adviser, fleetSize: number): void {
+  show(status: FleetStatus, adviser: Adviser): void {
     const [at, refresh] = [new Date(), this.refresh];
-    this.render = (failure) => renderPage(status, at, { refresh, fleetSize, failure }, adviser);
+    this.render = (failure) => renderPage(status, at, { refresh, failure }, adviser);
     this.write(this.render());
   }
 

@@ -12,19 +12,24 @@ import {
 import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
 import { escapeHtml } from "../../components/shared/html";
-import { type HostStatus } from "../shared/health/fleetStatus";
+import { type FleetStatus, type HostStatus } from "../shared/health/fleetStatus";
 import { byNumber } from "../shared/health/providers";
-import { type Column, small, table, time } from "./html";
+import { ENTRY_ERROR } from "../shared/health/refused";
+import { type Column, idOf, small, table, time } from "./html";
+
+type Row = Omit<HostStatus, "state" | "listens"> & {
+  readonly state: HostStatus["state"] | typeof ENTRY_ERROR;
+};
 
 const ofWork =
   (cell: (work: WorkStatus) => string) =>
-  ({ work }: HostStatus): string =>
+  ({ work }: Row): string =>
     work ? cell(work) : "";
 
 const isHeldBy = ({ causes }: WorkStatus, kind: NoWorkCause["kind"]): boolean =>
   causes.some((cause) => cause.kind === kind);
 
-const COLUMNS: readonly Column<HostStatus>[] = [
+const COLUMNS: readonly Column<Row>[] = [
   { title: "State", kind: "short", isObvious: true, cell: stateCell },
   { title: "Commit", kind: "short", cell: commitCell },
   { title: "Provider", kind: "short", isObvious: true, cell: providerCell },
@@ -49,16 +54,29 @@ const COLUMNS: readonly Column<HostStatus>[] = [
     kind: "text",
     cell: ({ paths }) => (paths ? escapeHtml(describePaths(paths)) : ""),
   },
-  { title: "Detail", kind: "below", cell: ({ detail }) => escapeHtml(detail) },
+  { title: "Detail", kind: "below", cell: detailCell },
 ];
 
 /** Renders the table with the unhealthy hosts first, then the leader, and then those that should work and do not. */
-export function hostTable(hosts: readonly HostStatus[], leaders: readonly string[] = []): string {
+export function hostTable({ hosts, refused = [], leader }: FleetStatus): string {
+  const leaders = leader?.leaders ?? [];
   const rank = (one: HostStatus): number => rankOf(one, leaders.includes(one.host));
   const sorted = [...hosts].sort((a, b) => rank(a) - rank(b) || byNumber(a.host, b.host));
-  const nameCell = ({ host }: HostStatus): string =>
+  const unchecked = refused.map((one): Row => ({
+    ...one,
+    state: ENTRY_ERROR,
+    since: null,
+    paths: null,
+  }));
+  const nameCell = ({ host }: Row): string =>
     escapeHtml(host) + (leaders.includes(host) ? ' <span class="badge">leader</span>' : "");
-  return table([{ title: "Host", isObvious: true, cell: nameCell }, ...COLUMNS], sorted);
+  const columns = [{ title: "Host", isObvious: true, cell: nameCell } as const, ...COLUMNS];
+  return table(columns, [...unchecked, ...sorted], ({ host }) => idOf("host", host));
+}
+
+function detailCell({ detail, lastError = "" }: Row): string {
+  const error = detail.includes(lastError) ? "" : `last error in its log: ${lastError}`;
+  return escapeHtml([detail, error].filter(Boolean).join("\n"));
 }
 
 function rankOf(host: HostStatus, leads: boolean): number {
@@ -71,17 +89,18 @@ function isAmiss(work: WorkStatus): boolean {
   return work.excused === null && describeActivity(work) !== "";
 }
 
-function stateCell({ state, since, inMesh }: HostStatus): string {
+function stateCell({ state, since, inMesh }: Row): string {
   const word = `<span class="state ${state === "HEALTHY" ? "well" : "ill"}">${state}</span>`;
   return word + small(since === null ? "" : time(since)) + small(inMesh ? "still in the mesh" : "");
 }
 
-function commitCell({ commit = "", switching }: HostStatus): string {
+function commitCell({ commit = "", switching }: Row): string {
   return escapeHtml(shortCommit(commit)) + small(switching ? "switching" : "");
 }
 
-function providerCell({ provider, voter, price }: HostStatus): string {
-  const cost = price ? describePrice(price) : provider === "local" ? "" : "price unknown";
+function providerCell({ provider, voter, price, state }: Row): string {
+  const isUnknown = provider !== "local" && state !== ENTRY_ERROR;
+  const cost = price ? describePrice(price) : isUnknown ? "price unknown" : "";
   return `${escapeHtml(provider)}${voter ? ", voter" : ""}${small(escapeHtml(cost))}`;
 }
 

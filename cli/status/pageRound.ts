@@ -1,9 +1,10 @@
-/** Renders the status page's tables of the queue, services and copies. Pure. */
+/** Renders the status page's round, and its tables of the queue, services and copies. Pure. */
 
+import { describeLink, linkNotes } from "../../components/fleet/work/links";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/shared/age";
-import { hostList } from "../../components/shared/hostList";
 import { escapeHtml } from "../../components/shared/html";
+import { type FleetStatus } from "../shared/health/fleetStatus";
 import {
   type CopyRow,
   copyRows,
@@ -13,10 +14,8 @@ import {
   serviceRows,
   standbyLine,
 } from "../shared/health/round";
-import { type Column, small, table } from "./html";
-import { moreRows, SHOWN_ROWS } from "./section";
+import { type Column, fold, foldedNames, hostLink, idOf, linked, small, table } from "./html";
 
-const SHOWN_HOSTS = 3;
 /** A longer table is folded, so that the sections after it stay near. */
 const OPEN_ROWS = 5;
 
@@ -33,6 +32,12 @@ const COUNTS: readonly Column<Counts>[] = [
   { title: "Last error", kind: "text", cell: ({ lastError }) => escapeHtml(lastError ?? "") },
 ];
 
+export function roundSection({ round }: FleetStatus): string {
+  if (round === undefined) return "";
+  const notes = linkNotes(round).map((note) => `<p class="warn">${linked(note)}</p>\n`);
+  return `<h2>Round</h2>\n<p>${round.map(describeLink).join(" → ")}</p>\n${notes.join("")}`;
+}
+
 export function queueTables(queue: QueueFact | undefined): string {
   if (queue?.error !== null || queue.types.length === 0) return "";
   const types = table<Queue["types"][number]>(
@@ -47,15 +52,21 @@ export function queueTables(queue: QueueFact | undefined): string {
   const byType = `<h2>Queue by type</h2>\n${window}\n${types}\n`;
   if (queue.nodes.length === 0) return byType;
   const nodes = shortTable<Queue["nodes"][number]>(
+    "queue",
     [
       { title: "Node", isObvious: true, cell: ({ node }) => escapeHtml(node) },
       { title: "Type", isObvious: true, cell: ({ type }) => escapeHtml(type) },
       ...COUNTS,
     ],
     queue.nodes,
-    queue.nodesOmitted,
   );
-  return `${byType}<h2>Queue by node</h2>\n${nodes}\n`;
+  const omitted =
+    queue.nodesOmitted > 0
+      ? small(
+          `The leader's answer was cut after ${queue.nodes.length} of ${queue.nodes.length + queue.nodesOmitted} rows.`,
+        )
+      : "";
+  return `${byType}<h2>Queue by node</h2>\n${nodes}${omitted}\n`;
 }
 
 export function serviceTable(hosts: readonly RoundHost[]): string {
@@ -66,17 +77,22 @@ export function serviceTable(hosts: readonly RoundHost[]): string {
   const columns: Column<ServiceRow>[] = [
     { title: "Service", isObvious: true, cell: ({ name }) => escapeHtml(name) },
     { title: "State", kind: "short", isObvious: true, cell: stateCell },
-    { title: "Hosts", kind: "text", cell: (row) => escapeHtml(hostList(row.hosts, SHOWN_HOSTS)) },
+    {
+      title: "Hosts",
+      kind: "text",
+      cell: (row) =>
+        foldedNames(idOf("service", `${row.name} ${row.hosts[0]}`), row.hosts, hostLink),
+    },
     { title: "Detail", kind: "text", isObvious: true, cell: ({ detail }) => escapeHtml(detail) },
   ];
-  return `<h2>Services</h2>\n${shortTable(columns, rows)}\n`;
+  return `<h2>Services</h2>\n${shortTable("services", columns, rows)}\n`;
 }
 
 export function copyTable(hosts: readonly RoundHost[]): string {
   const { summary, behind } = copyRows(hosts);
   if (summary === "") return "";
   const stateCell = (row: CopyRow) =>
-    `<span class="${row.failing.length > 0 ? "ill" : ""}">${escapeHtml(describeLag(row))}</span>`;
+    `<span class="${row.failing.length > 0 ? "ill" : ""}">${linked(describeLag(row))}</span>`;
   const columns: Column<CopyRow>[] = [
     { title: "Receiver", isObvious: true, cell: ({ host }) => escapeHtml(host) },
     { title: "State", kind: "text", isObvious: true, cell: stateCell },
@@ -85,12 +101,11 @@ export function copyTable(hosts: readonly RoundHost[]): string {
   const line = standby
     ? `<p class="${standby.isStale ? "ill" : ""}">Standby ${escapeHtml(standby.text)}</p>\n`
     : "";
-  return `<h2>Copies</h2>\n<p>${summary}</p>\n${line}${shortTable(columns, behind)}\n`;
+  return `<h2>Copies</h2>\n<p>${summary}</p>\n${line}${shortTable("copies", columns, behind)}\n`;
 }
 
-function shortTable<Row>(columns: Column<Row>[], rows: readonly Row[], omitted = 0): string {
+function shortTable<Row>(id: string, columns: Column<Row>[], rows: readonly Row[]): string {
   if (rows.length === 0) return "";
-  const html = table(columns, rows.slice(0, SHOWN_ROWS)) + small(moreRows(rows.length + omitted));
-  if (rows.length <= OPEN_ROWS) return html;
-  return `<details><summary>${rows.length + omitted} rows</summary>${html}</details>`;
+  const html = table(columns, rows);
+  return rows.length <= OPEN_ROWS ? html : fold(id, `${rows.length} rows`, html);
 }

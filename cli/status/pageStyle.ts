@@ -21,29 +21,35 @@ ul { margin: 0; padding: 0; list-style: none; }
 small { display: block; color: var(--soft); font-size: .8rem; font-weight: 400; }
 li, td.text { white-space: pre-wrap; }
 code { color: var(--ink); user-select: all; }
+code span { display: inline-block; max-width: 100%; vertical-align: top; }
+a { color: inherit; }
+summary { color: var(--soft); cursor: pointer; }
+.cards div > details, td > details, .troubles li > details { display: inline-block; }
+:target { scroll-margin-top: 3rem; }
+tr:target, tr:target + .below { background: var(--card); }
+.stale { --well: var(--soft); }
 time { white-space: nowrap; }
 
 .cards { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(13rem, 100%), 1fr)); gap: .75rem; margin-top: 1rem; }
 .cards section { padding: .75rem 1rem; border-radius: .5rem; background: var(--card); }
 .cards h2 { margin: 0; color: var(--soft); font-size: .85rem; }
-.cards p { font-size: .9rem; }
+.cards div, .cards details { margin-top: .25rem; font-size: .9rem; }
+.cards div:not(.warn, .ill) { color: var(--soft); }
 .headline { display: block; font-size: 1.15rem; }
-.attention { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(26rem, 100%), 1fr)); gap: 1rem; margin-top: 1rem; align-items: start; }
-.attention h2 { margin-top: 0; }
-.problems li { margin: .5rem 0; padding: .1rem .75rem; border-left: 3px solid var(--ill); font-size: .9rem; }
+.as-of { font-size: .85rem; }
+.problems > li { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(26rem, 100%), 1fr)); gap: .35rem 1rem; align-items: start; margin: .75rem 0; padding-left: .6rem; border-left: 3px solid var(--ill); font-size: .9rem; }
 .notes li { margin: .35rem 0; font-size: .9rem; }
-.next { padding: .75rem 1rem; border: 2px solid var(--fill); border-radius: .5rem; }
-.next ol { margin: 0; padding-left: 1.5rem; }
-.next li + li { margin-top: .6rem; }
-.next li p { color: var(--ink); }
-.next pre { margin: .25rem 0; padding: .35rem .6rem; border-radius: .3rem; background: var(--card); font-size: 1rem; font-weight: 600; white-space: pre-wrap; }
+.next { padding: .1rem .6rem; border: 1px solid var(--fill); border-radius: .4rem; font-size: .9rem; }
+body > .next { margin: .75rem 0; }
+.next p { color: var(--ink); }
+.next pre { margin: .25rem 0; padding: .25rem .5rem; border-radius: .3rem; background: var(--card); font-size: .95rem; font-weight: 600; white-space: pre-wrap; }
 .badge { padding: 0 .4rem; border-radius: .6rem; background: var(--ink); color: var(--page); font-size: .75rem; white-space: nowrap; }
 
 table { width: 100%; border-collapse: collapse; font-size: .9rem; }
 th, td { padding: .4rem .75rem .4rem 0; text-align: left; vertical-align: top; border-bottom: 1px solid var(--line); }
 th { position: sticky; top: 0; z-index: 1; background: var(--page); color: var(--soft); font-weight: 600; font-size: .85rem; white-space: nowrap; }
 td:first-child, .state { font-weight: 600; }
-.state, td.short { white-space: nowrap; }
+td.short { white-space: nowrap; }
 tr:has(+ .below), tr:has(+ .below) td { padding-bottom: 0; border-bottom: 0; }
 .below td:first-child { font-weight: 400; }
 
@@ -73,15 +79,13 @@ tr:has(+ .below), tr:has(+ .below) td { padding-bottom: 0; border-bottom: 0; }
   td:empty { display: none; }
   td.gauge:empty { display: block; visibility: hidden; height: 0; padding: 0; }
 }
-@media (max-width: 56rem) {
-  .next { order: -1; }
-}
 @media (max-width: 40rem) {
-  h1 { font-size: 1.15rem; line-height: 1.25; }
+  h1 { font-size: 1.05rem; line-height: 1.25; }
+  .problems > li { line-height: 1.3; }
   .cards { gap: .5rem; }
   .cards section { padding: .5rem .75rem; }
   body { padding: .75rem; }
-  .next { padding: .5rem; }
+  .next pre { font-size: .85rem; }
   td.gauge { font-size: .8rem; }
 }
 `;

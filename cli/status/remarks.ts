@@ -3,7 +3,7 @@
 import { describeIdentity } from "../../components/features/identity/status";
 import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { NO_JOBS } from "../../components/fleet/leader/followers";
-import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { describeLeaderTrouble } from "../../components/fleet/leader/leadershipText";
 import { refusalOf } from "../../components/fleet/run/work";
 import { isBroken } from "../../components/fleet/voters/leadership";
 import { linkNotes } from "../../components/fleet/work/links";
@@ -39,7 +39,7 @@ export function remarksOf(status: FleetStatus, probes?: FleetObservation["probes
     isBroken(leader) ||
     (leader.leaders[0] === leader.planned && (isMember || leader.indirect.length === 0));
   return [
-    ...(isUsual ? [] : [`leader: ${describeLeadership(leader)}`]),
+    ...(isUsual ? [] : [describeLeaderTrouble(leader)]),
     ...about(exposed, "the daemon listens on all addresses, and no firewall of ours guards it"),
     ...newErrorRemarks(hosts),
     ...(identity ? describeIdentity(identity).slice(1) : []),

@@ -2,13 +2,14 @@
 
 import { existsSync, statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/fleet/common/limit";
+import { splitPatterns } from "../../components/fleet/common/limit";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { suggestFrom } from "../../hosts/suggestions";
 import { loadStatus, type LoadStatusOptions } from "../shared/advice/loadStatus";
 import { exitCodeOf } from "../shared/health/exitCode";
 import { type FleetStatus } from "../shared/health/fleetStatus";
 import { byProvider } from "../shared/health/providers";
+import { asProblem } from "../shared/health/refused";
 import { loadSubject, runWhy, type Subject } from "../shared/oneHost/explainHost";
 import { type LimitOptions } from "../shared/options/limitOption";
 import { positive } from "../shared/options/positive";
@@ -71,11 +72,11 @@ async function showFleet(
   options: StatusOptions,
   page: PageFile | undefined,
 ): Promise<void> {
-  const { status: whole, adviser, fleetSize, tellMistakes } = await loadStatus(file, options);
-  const status = options.limit ? limitedTo(splitPatterns(options.limit), whole) : whole;
-  page?.show(status, adviser, fleetSize);
+  const limit = options.limit ? splitPatterns(options.limit) : undefined;
+  const { status, adviser, tellMistakes } = await loadStatus(file, options, limit);
+  page?.show(status, adviser);
   const isShort = process.stdout.isTTY && !options.full;
-  print({ ...status, providers: byProvider(status.hosts) }, options, () =>
+  print(asJson(status), options, () =>
     isShort
       ? renderScreen(status, adviser, tableWidth())
       : renderStatus(status, tableWidth(), adviser, process.stdout.isTTY),
@@ -84,17 +85,12 @@ async function showFleet(
   process.exitCode = exitCodeOf(status, options.strict);
 }
 
-/** Leaves out the other hosts and their problems. @throws UsageError if a pattern matches no host */
-function limitedTo(patterns: readonly string[], status: FleetStatus): FleetStatus {
-  const [useless] = uselessPatterns(
-    patterns,
-    status.hosts.map(({ host }) => host),
-  );
-  if (useless) throw new UsageError(`--limit: ${useless} matches no deployed host`);
+function asJson(status: FleetStatus): object {
+  const { hosts, refused = [], problems = [] } = status;
   return {
     ...status,
-    hosts: status.hosts.filter(({ host }) => matchesLimit(host, patterns)),
-    problems: status.problems?.filter(({ host }) => host === null || matchesLimit(host, patterns)),
+    ...(refused.length > 0 && { problems: [...refused.map(asProblem), ...problems] }),
+    providers: byProvider(hosts, refused),
   };
 }
 

@@ -26,7 +26,7 @@ export function indentedTable(
   return table.split("\n").map((line) => INDENT + line);
 }
 
-/** The short form and the page list at most this many things that need a person. */
+/** The short form lists at most this many problems, and the page this many notes. */
 export const SHOWN_CONCERNS = 8;
 
 /** A table shows at most this many rows. It has the worst first. */

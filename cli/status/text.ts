@@ -19,8 +19,15 @@ import { type FleetStatus, type HostStatus } from "../shared/health/fleetStatus"
 import { describeRepair } from "../shared/health/lastPass";
 import { leaderLines } from "../shared/health/leaderLines";
 import { byProvider, type Trouble } from "../shared/health/providers";
+import { ENTRY_ERROR } from "../shared/health/refused";
 import { describeCommits, describeRollout } from "../shared/health/rollout";
-import { concernLines, joinBlocks, nextLines, verdictLines } from "../shared/health/verdict";
+import {
+  concernLines,
+  joinBlocks,
+  nextLines,
+  verdictLines,
+  wellColour,
+} from "../shared/health/verdict";
 import { foldColumns, renderTable } from "../shared/terminal/table";
 import { colour } from "../shared/terminal/terminal";
 import { newErrorRemarks, observedRemarks } from "./remarks";
@@ -58,7 +65,7 @@ export function renderStatus(
 }
 
 function sectionLines(status: FleetStatus, width: number, adviser: Adviser): string[] {
-  const { hosts, voters, leader, tunnels, unmanaged = [] } = status;
+  const { hosts, voters, leader, tunnels, unmanaged = [], refused = [] } = status;
   const paint = (state: string): string =>
     state === "HEALTHY" ? colour.green(state) : colour.red(state);
   const withPaths = hosts.some(({ paths }) => paths !== null);
@@ -81,14 +88,20 @@ function sectionLines(status: FleetStatus, width: number, adviser: Adviser): str
     ...(withPaths ? [describePaths(host.paths)] : []),
     host.detail,
   ]);
+  const unchecked = refused.map(({ host, provider, detail }) => [
+    host,
+    provider,
+    ...columns.slice(2, -1).map(() => "-"),
+    detail,
+  ]);
   const { declared, alive, quorum, margin, noContact } = voters;
   const kinds = [...new Set(status.problems?.map(({ kind }) => kind))];
   const votes = `${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`;
   return [
     ...(noContact ? [...labelled("contact", [describeNoContact(noContact)], width), ""] : []),
-    renderTable(foldColumns([header, ...rows], FOLDED, width), width),
+    renderTable(foldColumns([header, ...rows, ...unchecked], FOLDED, width), width),
     "",
-    renderProviders(hosts, width),
+    renderProviders(status, width),
     "",
     ...workLines(hosts, width),
     ...roundLines(status.round ?? [], width),
@@ -134,13 +147,15 @@ function sectionLines(status: FleetStatus, width: number, adviser: Adviser): str
 }
 
 /** Renders for each provider the number of healthy nodes, and the problems of the others. */
-function renderProviders(hosts: readonly HostStatus[], width: number): string {
-  if (hosts.length === 0) return "no host is deployed";
+function renderProviders(status: FleetStatus, width: number): string {
+  const providers = byProvider(status.hosts, status.refused);
+  if (providers.length === 0) return "no host is deployed";
   const header = ["PROVIDER", "HEALTHY", "NOT HEALTHY"].map((text) => colour.bold(text));
-  const rows = byProvider(hosts).flatMap(({ provider, hosts: all, healthy, troubles }) => {
+  const rows = providers.flatMap(({ provider, hosts: all, healthy, troubles, refused }) => {
     const count = `${healthy} of ${all}`;
-    const paint = healthy === all ? colour.green : colour.red;
+    const paint = healthy === all ? wellColour(status) : colour.red;
     const problems = troubles.map(describeTrouble);
+    if (refused) problems.push(`${hostList(refused, SHOWN_HOSTS)}: ${ENTRY_ERROR}`);
     return [
       [provider, paint(count), problems[0] ?? ""],
       ...problems.slice(1).map((trouble) => ["", "", trouble]),

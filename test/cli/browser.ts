@@ -23,8 +23,8 @@ const FLAGS = [
 const attribute = (text: string) => text.replaceAll("&", "&amp;").replaceAll('"', "&quot;");
 
 /**
- * Shows the page in one frame of each width.
- * @param measure source of a function of a frame's window, whose result is returned for each
+ * Shows the page in one frame of each width, as high as a small phone.
+ * @param measure source of a function of a frame's window, whose result or promise is returned for each
  */
 export function measurePage<T>(
   page: string,
@@ -35,10 +35,11 @@ export function measurePage<T>(
   const folder = mkdtempSync(join(tmpdir(), "browser-"));
   try {
     const frames = widths.map(
-      (width) => `<iframe width="${width}" height="800" srcdoc="${attribute(page)}"></iframe>`,
+      (width) =>
+        `<iframe style="border:0" width="${width}" height="640" srcdoc="${attribute(page)}"></iframe>`,
     );
-    const results = `Array.from(window, (frame) => (${measure})(frame))`;
-    const script = `onload = () => { document.title = encodeURIComponent(JSON.stringify(${results})); };`;
+    const results = `await Promise.all(Array.from(window, (frame) => (${measure})(frame)))`;
+    const script = `onload = async () => { document.title = encodeURIComponent(JSON.stringify(${results})); };`;
     const file = join(folder, "frames.html");
     writeFileSync(
       file,

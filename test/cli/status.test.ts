@@ -206,7 +206,7 @@ describe("fleet status by provider", () => {
     const page = renderPage({ hosts: [...hosts, evil], voters, tunnels: null }, new Date(since), {
       refresh: 60,
     });
-    expect(page).toContain("<title>2 of 7 nodes healthy, 4 problems</title>");
+    expect(page).toContain("<title>2 of 7 hosts healthy, 4 problems</title>");
     expect(page).toContain('content="60"');
     expect(page).toContain("is alive, but the quorum needs 2");
     expect(page).toContain(">2026-01-02 03:04 UTC</time>");

@@ -123,5 +123,5 @@ it("begins the page with a stopped host and its next command", async () => {
   hosts.change("w1", { service: null, port: [], health: null, status: null });
   await status("--html", "page.html");
   const [top] = readFileSync(join(hosts.folder, "page.html"), "utf8").split('<div class="cards">');
-  expect(top).toMatch(/<li>w1: .*<code>npx fleet up --stack prod --limit w1<\/code>/);
+  expect(top).toMatch(/<li><div>w1: .*<code>npx fleet up --stack prod --limit w1<\/code>/);
 });

@@ -169,9 +169,9 @@ describe("fleet status of 26 nodes", () => {
   it("shows the same on the page", () => {
     const text = readFileSync(page, "utf8");
     const healthy = NODES.filter(({ state }) => state === "HEALTHY").length;
-    expect(text).toContain(`<title>${healthy} of 26 nodes healthy, 4 problems</title>`);
+    expect(text).toContain(`<title>${healthy} of 26 hosts healthy, 4 problems</title>`);
     for (const { name, state, told } of NODES) {
-      const row = text.split("\n").find((line) => line.startsWith(`<tr><td>${name}</td>`));
+      const row = text.split("\n").find((line) => line.includes(`"><td>${name}</td>`));
       expect([name, row]).toEqual([name, expect.stringContaining(`>${state}</span>`)]);
       expect(row).toContain(told.replaceAll("'", "&#39;"));
     }

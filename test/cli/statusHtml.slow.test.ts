@@ -6,8 +6,6 @@ import { join } from "node:path";
 import { renderPage } from "../../cli/status/page";
 import { run } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
-import { CHROMIUM, measurePage } from "./browser";
 import { type ExampleHost, exampleStatus } from "./exampleStatus";
 import { healthy, MockFleet } from "./mockFleet";
 import { root } from "./run";
@@ -93,43 +91,4 @@ it("has the middle of a long error", async () => {
   hosts.change("w1", { service: crashed, lastError, port: [], health: null, status: null });
   await status("--html", "error.html");
   expect(read("error.html")).toContain(lastError);
-});
-
-describeUnless(!CHROMIUM && "there is no Chromium")("in a browser", () => {
-  const MEASURE = `({ document }) => {
-    const command = document.querySelector("pre");
-    command?.focus();
-    return {
-      headline: document.querySelector("h1").outerHTML,
-      commandEnd: command?.getBoundingClientRect().bottom,
-      hasFocus: document.activeElement === command,
-    };
-  }`;
-  const measure = (page: string) =>
-    measurePage<{ headline: string; commandEnd: number; hasFocus: boolean }>(
-      page,
-      "light",
-      [360],
-      MEASURE,
-    )[0];
-
-  it("says how old it is, and is no longer green then", () => {
-    const { hosts: one, voters } = exampleStatus([{ host: "hetzner-1" }]);
-    const at = new Date(Date.now() - 9.5 * 3_600_000);
-    const page = renderPage({ hosts: one, voters, tunnels: null }, at);
-    expect(measure(page)?.headline).toMatch(/class="warn".*>This page is 9 hours old\. OK: /);
-  });
-
-  it("has the first of eight problems' commands on a phone's first screen, for the keyboard too", () => {
-    const words = ["one", "two", "three", "four", "five", "six", "seven", "eight"];
-    const crashed = words.map((host) => ({
-      host,
-      state: "CRASHED" as const,
-      detail: `KeyError: ${`${host}s `.repeat(20)}`,
-    }));
-    const { headline, commandEnd, hasFocus } = measure(pageOf(crashed)) ?? {};
-    expect(headline).not.toContain(" old.");
-    expect(commandEnd).toBeLessThan(560);
-    expect(hasFocus).toBe(true);
-  });
 });

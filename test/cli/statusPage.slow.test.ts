@@ -16,9 +16,9 @@ const textOf = (html: string) => html.replace(/(<[^>]*>)+/g, "|");
 
 describe("the status page", () => {
   const page = examplePage();
-  const hostTable = page.slice(page.indexOf("<h2>Hosts"), page.indexOf("<h2>Queue by type"));
+  const hostTable = page.slice(page.indexOf(">Hosts</h2>"), page.indexOf("<h2>Queue by type"));
   const lineWith = (start: string) =>
-    hostTable.split("\n").find((line) => line.startsWith(start)) ?? "";
+    hostTable.split("\n").find((line) => line.replace(/ id="[^"]*"/, "").startsWith(start)) ?? "";
 
   it("has leader, commit, work, queue and cost at the top", () => {
     const cards = page.slice(0, page.indexOf("<table>")).match(/<section>.*?<\/section>/g) ?? [];
@@ -27,24 +27,18 @@ describe("the status page", () => {
       "|Commit|9c41d7e on 6 hosts|fleet repair: the last pass ran 4 min ago|",
       "|Work|9 jobs on 3 of 5 nodes|gets no work: vast-2|",
       "|Queue|12 pending, 1 running|14 completed and 3 failed in the last 2 h|",
-      "|Cost|at least $69.60 + €1.20 a day|unreachable: $6.96 a day (vast-4)|broken: $8.88 a day (vast-3)|idle: $9.84 a day (vast-2)|price unknown: lambda-2|",
+      "|Cost|at least $69.60 + €1.20 a day|unreachable, $6.96 a day: vast-4|broken, $8.88 a day: vast-3|idle, $9.84 a day: vast-2|price unknown: lambda-2|",
     ]);
   });
 
-  it("counts its list of problems, and has the three most urgent steps above the cards", () => {
+  it("counts its list of problems, and has the step of each above the cards", () => {
     const top = page.slice(0, page.indexOf('<div class="cards">'));
-    const [problems = "", steps = ""] = top.split('<section class="next">');
     expect(top).toContain(">4 problems need attention. 5 of 7 hosts are healthy");
-    expect(problems.match(/<li>/g)).toHaveLength(4);
-    expect(
-      steps.match(/(?<=<li>.*?<pre tabindex="0"><code>)npx fleet (logs|ssh)[^<]*/g),
-    ).toHaveLength(3);
-    expect(steps).toContain("1 less urgent step is not shown");
+    expect(top.match(/<li><div>[\w-]+: .*?<code>npx fleet .*?<\/li>/g)).toHaveLength(4);
   });
 
   it("has the hosts before the queue, each with its commit", () => {
-    expect(page.match(/(?<=^<h2>)[^<]+/gm)).toEqual([
-      "Problems",
+    expect(page.match(/(?<=^<h2[^>]*>)[^<]+/gm)).toEqual([
       "By provider",
       "Hosts",
       "Queue by type",
@@ -68,7 +62,9 @@ describe("the status page", () => {
   });
 
   it("lists broken hosts first, then the marked leader, then those without work", () => {
-    const names = [...hostTable.matchAll(/^<tr><td>(\w+-\d)[ <]/gm)].map(([, name]) => name);
+    const names = [...hostTable.matchAll(/^<tr id="[^"]*"><td>(\w+-\d)[ <]/gm)].map(
+      ([, name]) => name,
+    );
     expect(names.join(" ")).toBe("vast-3 vast-4 hetzner-1 vast-2 lambda-1 lambda-2 vast-1");
     expect(hostTable.match(/[\w-]+(?= <span class="badge">leader<)/g)).toEqual(["hetzner-1"]);
   });
@@ -145,7 +141,6 @@ describeUnless(!CHROMIUM && "there is no Chromium")(
       };
     });
     const hosts: ExampleHost[] = [
-      // The table has a detail only if the list of problems gives it for several hosts.
       ...["aws-1", "aws-2"].map((host) => ({ host, state: "CRASHED" as const, detail: MARKUP })),
       ...["aws-3-".padEnd(63, "n"), "aws-4"].map((host) => ({
         host,
@@ -179,8 +174,3 @@ describeUnless(!CHROMIUM && "there is no Chromium")(
     });
   },
 );
-
-it("gives the cause of a crashed host once", () => {
-  const status = exampleStatus([{ host: "h1", state: "CRASHED", detail: "KeyError: 7" }]);
-  expect(renderPage(status, EXAMPLE_TIME).match(/KeyError/g)).toHaveLength(1);
-});

@@ -3,7 +3,7 @@
 import { describeNoContact, NO_CONTACT } from "../../../components/fleet/conditions/noContact";
 import { look, change, byHand } from "../../../components/fleet/conditions/step";
 import { stragglers } from "../../../components/fleet/leader/followers";
-import { describeLeadership } from "../../../components/fleet/leader/leadershipText";
+import { describeLeaderTrouble } from "../../../components/fleet/leader/leadershipText";
 import { type NextStep, URGENCIES, rankOfStep } from "../../../components/fleet/next/nextStep";
 import { isBroken } from "../../../components/fleet/voters/leadership";
 import { hostList } from "../../../components/shared/hostList";
@@ -12,6 +12,7 @@ import { type Concern } from "../health/concern";
 import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
 import { isNewFleet, needsUpkeep } from "../health/hostNeeds";
 import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "../health/lastPass";
+import { type RefusedHost } from "../health/refused";
 import { type FleetTrouble, troublesOf } from "../health/troubles";
 import { describeNoQuorum } from "../health/verdict";
 import { type Adviser } from "./adviser";
@@ -54,13 +55,14 @@ export function attentionOf(status: FleetStatus, adviser: Adviser): Attention {
       ? [
           {
             text: `open to everybody who knows the name: ${hostList(tunnels.open, SHOWN_HOSTS)}`,
+            hosts: tunnels.open,
             next: { ...withRun(context, change("close the tunnels")), urgency: "fleet" } as const,
           },
         ]
       : []),
-    ...alike(mute).map(({ text, names: [first = ""] }): Concern => {
+    ...alike(mute).map(({ text, names, first: { host: first } }): Concern => {
       const next = look(`read the log of the forwarder on ${first}`, command("logs", first));
-      return { text, next: { ...next, urgency: "host" } };
+      return { text, hosts: names, next: { ...next, urgency: "host" } };
     }),
     ...network.rest(),
     ...code.concerns,
@@ -87,12 +89,14 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
     const [example] = alike(troubles.flatMap(({ host, text }) => (host ? { host, text } : [])));
     return [
       { text: describeNoContact(voters.noContact), details: example ? [example.text] : [], next },
+      ...entryConcerns(status, adviser, []),
     ];
   }
   const ofHosts = troubles.flatMap(({ host, ...one }) =>
     host === null ? [] : { ...one, host, kind: kindOf(one, byName.get(host)) },
   );
   const effects = fleetEffects(status, adviser);
+  const ofEntries = entryConcerns(status, adviser, effects);
   // One restart applies an edit on the leader and on the others.
   const isEdit = ({ topic }: Pick<FleetTrouble, "topic">): boolean => topic === "stale-keys";
   const [edits, others] = [ofHosts.filter(isEdit), ofHosts.filter((one) => !isEdit(one))];
@@ -124,16 +128,39 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
         ...(mending && !step ? [mending] : []),
       ],
       next: step && follows.length > 0 ? { ...step, urgency: "fleet" } : step,
-      about: topic === "state" && own.length === 1 ? group.first.host : undefined,
+      hosts: group.names,
     };
   });
   return [
+    ...ofEntries,
     ...effects.map(({ text, next }) => ({ text, next })),
     ...troubles.flatMap(({ host, topic, text, details }) =>
       host === null ? { text, details, next: adviser.stepFor([], topic) } : [],
     ),
     ...concerns,
   ];
+}
+
+/** Returns a concern for each error in the entries of hosts that should run. It takes the effects that these explain. */
+function entryConcerns(
+  { refused = [] }: FleetStatus,
+  { stepFor }: Adviser,
+  effects: FleetEffect[],
+): Concern[] {
+  const findings = refused.map((one) => ({ ...one, text: one.detail }));
+  return alike(findings).map(({ text, names, members }) => {
+    const hidden = effects.filter(({ isHiddenBy }) => members.some(isHiddenBy));
+    for (const effect of hidden) effects.splice(effects.indexOf(effect), 1);
+    const step = stepFor(names, "state");
+    const isCentral = members.some(({ coordinator }) => coordinator) || hidden.length > 0;
+    return {
+      text,
+      hosts: names,
+      details:
+        hidden.length > 0 ? ["without it, status cannot judge the quorum or the leader"] : [],
+      next: step && isCentral ? { ...step, urgency: "fleet" } : step,
+    };
+  });
 }
 
 /** Returns the group's symptoms. If it has several hosts, each line names those that it is about. */
@@ -171,10 +198,12 @@ interface FleetEffect extends Concern {
   readonly symptom: string;
   /** Tells whether this host, which is down, is a cause. Without such a host, the effect is a concern of its own. */
   readonly isCausedBy: (host: HostStatus) => boolean;
+  /** Tells whether the effect may only seem to be there, because this host could not be asked. */
+  readonly isHiddenBy: (host: RefusedHost) => boolean;
 }
 
 function fleetEffects(
-  { voters, leader }: FleetStatus,
+  { voters, leader, refused = [] }: FleetStatus,
   { command, context }: Adviser,
 ): FleetEffect[] {
   const effects: FleetEffect[] = [];
@@ -182,6 +211,7 @@ function fleetEffects(
   const down = context.observation.status.hosts.find(
     ({ voter, state }) => voter && state !== "HEALTHY",
   );
+  const unasked = refused.filter(({ voter }) => voter).length;
   if (voters.alive < voters.quorum)
     effects.push({
       text: describeNoQuorum(voters),
@@ -193,13 +223,15 @@ function fleetEffects(
         urgency: "fleet",
       },
       isCausedBy: ({ voter }) => voter,
+      isHiddenBy: ({ voter }) => voter && voters.alive + unasked >= voters.quorum,
     });
   if (leader && isBroken(leader)) {
     effects.push({
-      text: `leader: ${describeLeadership(leader)}`,
+      text: describeLeaderTrouble(leader),
       symptom: "the fleet has no leader, so no jobs are handed out",
       next: { ...leaderlessStep(context), urgency: "fleet" },
       isCausedBy: ({ host }) => leader.state === "none" && host === leader.planned,
+      isHiddenBy: ({ host }) => leader.state === "none" && host === leader.planned,
     });
   }
   return effects;

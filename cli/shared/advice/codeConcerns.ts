@@ -82,10 +82,17 @@ export function codeConcerns(
   if (ofPin && code?.pin && code.pinState !== "current") {
     const text = `this checkout pins commit ${shortCommit(code.pin)}, ${PIN_TEXTS[code.pinState]}; the voters run ${shortCommit(code.commit ?? "")}`;
     const details = groups.map((one) => one.text);
-    return { concerns: [{ text, details, next: ofPin }], steps: [] };
+    return {
+      concerns: [{ text, hosts: groups.flatMap(({ names }) => names), details, next: ofPin }],
+      steps: [],
+    };
   }
   return {
-    concerns: groups.map(({ text, names }) => ({ text, next: stepFor(names, "code") })),
+    concerns: groups.map(({ text, names }) => ({
+      text,
+      hosts: names,
+      next: stepFor(names, "code"),
+    })),
     steps: lacking.flatMap(({ host, selfManaged }) => (selfManaged ? stepFor([host], "code") : [])),
   };
 }

@@ -10,7 +10,9 @@ import { judgeCode } from "../health/code";
 import { type FleetObservation } from "../health/explain";
 import { type FleetStatus } from "../health/fleetStatus";
 import { repairStatus, type RepairStatus } from "../health/lastPass";
+import { limitedTo } from "../health/part";
 import { observeFleet } from "../health/probeFleet";
+import { refusedHosts } from "../health/refused";
 import { rolloutOf } from "../health/rollout";
 import { recall, remember, stateFile, withSince } from "../health/since";
 import { printErrors, readInventory } from "../inventory/inventoryFile";
@@ -33,15 +35,15 @@ export interface LoadStatusOptions {
 interface LoadedStatus {
   readonly status: FleetStatus;
   readonly adviser: Adviser;
-  /** The number of deployed hosts, also of those that other stacks manage. */
-  readonly fleetSize: number;
   /** Prints mistakes in the inventory or the stack's settings. */
   readonly tellMistakes: () => void;
 }
 
+/** @param limit the patterns of the hosts to show. All hosts are asked all the same. */
 export async function loadStatus(
   given: string | undefined,
   options: LoadStatusOptions,
+  limit?: readonly string[],
 ): Promise<LoadedStatus> {
   const subject = loadStackContext(given, options);
   const { file, planOptions, probeSeconds, guardedNames, reportFaults, divide, settings } = subject;
@@ -69,18 +71,20 @@ export async function loadStatus(
   const code = judgeCode(shardPlan ?? whole, observed.probes, settings.source?.commit);
   const repair = await askOfRepair(subject, shardPlan ?? whole, observed);
   const invocations = invocationsIn(subject, whole, { file: given, stack: options.stack });
+  const refused = refusedHosts(plan, inventory);
+  const deployed = [...whole.hosts.values()].filter(({ action }) => action === "deploy");
+  const status: FleetStatus = {
+    ...observed.status,
+    hosts,
+    ...(refused.length > 0 && { refused }),
+    fleetSize: deployed.length + refusedHosts(whole, inventory).length,
+    ...(rollout && { rollout }),
+    ...(repair && { repair }),
+    tunnels,
+  };
   return {
-    status: {
-      ...observed.status,
-      hosts,
-      ...(rollout && { rollout }),
-      ...(repair && { repair }),
-      tunnels,
-    },
+    status: limit ? limitedTo(limit, status, { ...inventory, plan }) : status,
     adviser: adviserFor(whole.hosts, observed, invocations, code),
-    fleetSize: shardPlan
-      ? [...whole.hosts.values()].filter(({ action }) => action === "deploy").length
-      : hosts.length,
     tellMistakes: () => {
       printErrors(inventory.findings, file);
       reportFaults(whole);

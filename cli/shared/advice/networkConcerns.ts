@@ -44,7 +44,7 @@ export class NetworkConcerns {
     const text = describeLostContact(lostContact, SHOWN_HOSTS);
     const step = cutOffStep({ ...this.adviser.context, hosts: lostContact.hosts });
     const next = { urgency: "host", ...step } as const;
-    return [{ text, details: this.explainedBy(hosts), next }];
+    return [{ text, hosts: lostContact.hosts, details: this.explainedBy(hosts), next }];
   }
 
   /** Returns one concern for each path, monitor or service that still fails, and one for the relays that the same hosts miss. */
@@ -56,6 +56,7 @@ export class NetworkConcerns {
         ...(checks.length === 1
           ? { text: describeCheck(first, SHOWN_HOSTS) }
           : { text: summarizeChecks(checks) ?? "", details: described(checks) }),
+        hosts: [...new Set(checks.flatMap(({ hosts }) => hosts))],
         next: checkStep(first, this.adviser.context),
       }),
     );

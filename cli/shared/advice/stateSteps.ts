@@ -77,7 +77,7 @@ function faultStep(
 function undeployedStep({ host, plan, mesh }: Explanation, context: StepContext): NextStep {
   if (plan.action === "refused")
     return byHand(
-      `correct the entry of ${host} in the inventory, and then check it`,
+      `correct the entry of ${namesIn(context)} in the inventory, and then check it`,
       onFleet(context, "check"),
     );
   if (plan.leaving && mesh.state === "up")

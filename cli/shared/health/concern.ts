@@ -3,8 +3,8 @@ import { type Problem } from "../../../components/fleet/work/types";
 
 /** One cause of trouble, which the screens count as one problem. */
 export interface Concern {
-  /** The host whose state and detail are in the text, if it is about only one. */
-  readonly about?: string | undefined;
+  /** The hosts that it is about, of which the text may name only some. @default the fleet */
+  readonly hosts?: readonly string[];
   readonly text: string;
   /** What fails because of it. @default nothing */
   readonly details?: readonly string[];

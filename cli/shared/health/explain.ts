@@ -6,7 +6,7 @@ import { type Sighting, sightingOf } from "../../../components/features/selfMana
 import { describeLostContact, isAffected } from "../../../components/fleet/checks/leaderContact";
 import { type FailedCheck } from "../../../components/fleet/checks/text";
 import { NO_JOBS, stragglers } from "../../../components/fleet/leader/followers";
-import { describeLeadership } from "../../../components/fleet/leader/leadershipText";
+import { describeLeaderTrouble } from "../../../components/fleet/leader/leadershipText";
 import { isBroken } from "../../../components/fleet/voters/leadership";
 import { type NoWorkCause, type Problem } from "../../../components/fleet/work/types";
 import { type Facts } from "../../../components/host/facts";
@@ -197,7 +197,7 @@ export function mayHaveStopped({ login }: Pick<Explanation, "login">): boolean {
   return login !== null && ["unresolved", "refused", "timed-out"].includes(login.result);
 }
 
-function isAbout(name: string, { path }: Finding): boolean {
+export function isAbout(name: string, { path }: Finding): boolean {
   const entry = formatPath(["hosts", name]);
   return path === entry || path.startsWith(`${entry}.`) || path.startsWith(`${entry}[`);
 }
@@ -250,7 +250,7 @@ function obstaclesOf(host: HostStatus, { status, facts }: FleetObservation): Wor
   else if (host.paths?.verdict === "cut off")
     obstacles.push({ kind: "cut-off", text: "no path leads to enough voters" });
   if (leader && isBroken(leader))
-    obstacles.push({ kind: "leader", text: `leader: ${describeLeadership(leader)}` });
+    obstacles.push({ kind: "leader", text: describeLeaderTrouble(leader) });
   for (const { old, hosts } of leader ? stragglers(leader) : [])
     if (hosts.includes(host.host))
       obstacles.push({

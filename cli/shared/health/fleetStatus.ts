@@ -51,6 +51,7 @@ import { type DeployHostPlan, type Failover, type FleetPlan } from "../../../hos
 import { withdrawnProblems } from "./code";
 import { type RepairStatus } from "./lastPass";
 import { type HostObserved, hostObserved } from "./observed";
+import { type RefusedHost } from "./refused";
 import { type HostRelease, hostRelease, type Rollout } from "./rollout";
 import {
   type FleetRound,
@@ -69,6 +70,8 @@ export interface HostStatus extends NodeStatus, HostRound, HostRelease, HostObse
   readonly code?: string;
   /** The price in the inventory, or null if it is unknown. */
   readonly price?: Price | null;
+  /** The last error in its daemon's log. Left out if it is healthy, or none is known. */
+  readonly lastError?: string;
   /** Since when it has this state (ISO 8601); null if unknown. */
   readonly since: string | null;
   readonly voter: boolean;
@@ -101,6 +104,10 @@ export interface LeaderStatus extends Leadership {
 
 export interface FleetStatus extends FleetRound {
   readonly hosts: readonly HostStatus[];
+  /** The hosts that should run too, but whose entries have errors. Left out where there are none. */
+  readonly refused?: readonly RefusedHost[];
+  /** The number of hosts that should run in the whole fleet, of which these may be a part. @default those here */
+  readonly fleetSize?: number;
   readonly voters: {
     readonly declared: number;
     readonly alive: number;
@@ -178,9 +185,7 @@ export function judgeFleet(
   const round = judgeRound(hosts, seen, leader, options);
   const problems = [...(round.problems ?? []), ...withdrawnProblems(plan, probes)];
   return {
-    hosts: hosts.map((host) =>
-      host.state === "HEALTHY" ? host : { ...host, code: STATES[host.state].code },
-    ),
+    hosts: hosts.map((host) => withCause(host, probes.get(host.host))),
     voters: {
       declared: declared.length,
       alive,
@@ -195,6 +200,12 @@ export function judgeFleet(
     ...round,
     ...(problems.length > 0 && { problems }),
   };
+}
+
+function withCause(host: HostStatus, probe: ProbeResult | undefined): HostStatus {
+  if (host.state === "HEALTHY") return host;
+  const lastError = probe && "facts" in probe ? probe.facts?.lastError : null;
+  return { ...host, code: STATES[host.state].code, ...(lastError && { lastError }) };
 }
 
 /** Holds what the probes of all hosts show together, on which the status of each host depends. */

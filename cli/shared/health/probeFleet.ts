@@ -11,6 +11,7 @@ import { probeProgress } from "../terminal/progress";
 import { withCost } from "./cost";
 import { type FleetObservation } from "./explain";
 import { judgeFleet, withIdleCoordinators } from "./fleetStatus";
+import { refusedHosts } from "./refused";
 import { type JudgeOptions } from "./round";
 
 /** This many hosts read a self-managed leader's queue, in case one cannot. */
@@ -18,11 +19,12 @@ const QUEUE_READERS = 3;
 
 /** Probes every deployed host, and keeps the answers beside the status. Progress goes to standard error. */
 export async function observeFleet(
-  { plan, fleet }: Inventory,
+  inventory: Inventory,
   options: Pick<ProbeOptions, "parallel" | "longest"> &
     JudgeOptions & { readonly providerKeys?: ProviderKeys },
   connector?: Pick<Connector, "probe">,
 ): Promise<FleetObservation> {
+  const { plan, fleet } = inventory;
   const deployed = [...(plan as FleetPlan).hosts.values()].filter(
     (host): host is DeployHostPlan => host.action === "deploy",
   );
@@ -56,7 +58,10 @@ export async function observeFleet(
   const { withProbedLockedMacs } = await import("../../../components/host/sudoPassword");
   const found = withProbedLockedMacs(plan as FleetPlan, probes);
   const judged = deployed.map(({ name }) => found.hosts.get(name) as DeployHostPlan);
-  const status = judgeFleet(judged, probes, found, options);
+  // A leader whose entry has an error goes on leading, and its followers can confirm that.
+  const unasked = refusedHosts(found, inventory).find((one) => one.coordinator);
+  const coordinator = found.coordinator ?? unasked?.host ?? null;
+  const status = judgeFleet(judged, probes, { ...found, coordinator }, options);
   const whole = withIdleCoordinators(withCost(status, { plan, fleet }), { plan, fleet });
   const unmanaged = unmanagedIn(probes, fleet, options.providerKeys);
   const facts = new Map([...probes].map(([name, probe]) => [name, factsOf(probe)]));

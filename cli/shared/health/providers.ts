@@ -2,6 +2,7 @@
 
 import { groupBy } from "../../../components/shared/groupBy";
 import { type HostStatus } from "./fleetStatus";
+import { type RefusedHost } from "./refused";
 
 /** Hosts of one provider with the same problem. */
 export interface Trouble extends Pick<HostStatus, "state" | "detail" | "since"> {
@@ -10,31 +11,35 @@ export interface Trouble extends Pick<HostStatus, "state" | "detail" | "since"> 
 
 export interface ProviderStatus {
   readonly provider: string;
-  /** Number of deployed nodes. */
+  /** Number of nodes that should run. */
   readonly hosts: number;
   readonly healthy: number;
   readonly troubles: readonly Trouble[];
+  /** Those whose entries have errors; left out if there are none. */
+  readonly refused?: readonly string[];
 }
 
 /** Compares names so that gpu-9 comes before gpu-10. */
 export const byNumber = new Intl.Collator("en", { numeric: true }).compare;
 
 /** Groups the hosts by provider, sorted by its name. */
-export function byProvider(hosts: readonly HostStatus[]): ProviderStatus[] {
-  const groups = groupBy(
-    hosts,
-    ({ provider }) => provider,
-    ([{ provider }], members): ProviderStatus => {
-      const unhealthy = members.filter(({ state }) => state !== "HEALTHY");
-      return {
-        provider,
-        hosts: members.length,
-        healthy: members.length - unhealthy.length,
-        troubles: groupBy(unhealthy, wordsOf, troubleOf),
-      };
-    },
-  );
-  return groups.sort((a, b) => (a.provider < b.provider ? -1 : 1));
+export function byProvider(
+  hosts: readonly HostStatus[],
+  refused: readonly RefusedHost[] = [],
+): ProviderStatus[] {
+  const names = new Set([...hosts, ...refused].map(({ provider }) => provider));
+  return [...names].sort().map((provider) => {
+    const members = hosts.filter((one) => one.provider === provider);
+    const unchecked = refused.flatMap((one) => (one.provider === provider ? one.host : []));
+    const unhealthy = members.filter(({ state }) => state !== "HEALTHY");
+    return {
+      provider,
+      hosts: members.length + unchecked.length,
+      healthy: members.length - unhealthy.length,
+      troubles: groupBy(unhealthy, wordsOf, troubleOf),
+      ...(unchecked.length > 0 && { refused: unchecked }),
+    };
+  });
 }
 
 /** Removes the host's name from a detail, such as `fleet trust gpu-7`. */

@@ -10,6 +10,7 @@ import { colour } from "../terminal/terminal";
 import { type Concern } from "./concern";
 import { exitCodeOf } from "./exitCode";
 import { type FleetStatus } from "./fleetStatus";
+import { hostCount, isPart } from "./part";
 import { commitsOf } from "./rollout";
 
 export const FULL = "--full shows all";
@@ -22,15 +23,14 @@ const countOf = ({ length }: readonly Concern[]): string =>
 /** Returns the sentences with which the terminal and the page begin. */
 export function verdictOf(status: FleetStatus, concerns: readonly Concern[]): string {
   const { hosts, leader, voters } = status;
-  if (hosts.length === 0) return "No host is deployed.";
+  const total = hostCount(status);
+  if (total === 0) return "No host is deployed.";
   const healthy = hosts.filter(({ state }) => state === "HEALTHY").length;
   const [commit] = commitsOf(hosts);
   const leads = leader?.state === "one" && !status.lostContact?.isLeaderCutOff;
   const clauses = [
-    `${healthy} of ${plural(hosts.length, "host")} ${healthy === 1 ? "is" : "are"} healthy`,
-    ...(commit?.hosts.length === hosts.length
-      ? [`the commit is ${shortCommit(commit.commit)}`]
-      : []),
+    `${healthy} of ${plural(total, "host")} ${healthy === 1 ? "is" : "are"} healthy`,
+    ...(commit?.hosts.length === total ? [`the commit is ${shortCommit(commit.commit)}`] : []),
     ...(voters.alive < voters.quorum && !voters.noContact ? ["the voters have no quorum"] : []),
     ...(leads ? [`${leader.leaders.join("")} leads`] : []),
     ...(leader?.state === "none" ? ["nobody leads"] : []),
@@ -41,7 +41,10 @@ export function verdictOf(status: FleetStatus, concerns: readonly Concern[]): st
   const outlook = concerns.some(({ next }) => next) ? `${needs} attention` : `will mend ${itself}`;
   const sentence = singleLine(new Intl.ListFormat("en").format(clauses));
   const lead = count === 0 ? `${verdict}:` : `${verdict} ${outlook}.`;
-  return `${lead} ${sentence}.`;
+  const part = isPart(status)
+    ? ` This is only ${total} of the fleet's ${status.fleetSize} hosts.`
+    : "";
+  return `${lead} ${sentence}.${part}`;
 }
 
 export function verdictLines(
@@ -50,10 +53,15 @@ export function verdictLines(
   width: number,
 ): string[] {
   const [verdict, count] = [countOf(concerns), concerns.length];
-  const paint = exitCodeOf(status) !== 0 ? colour.red : count > 0 ? colour.yellow : colour.green;
+  const paint =
+    exitCodeOf(status) !== 0 ? colour.red : count > 0 ? colour.yellow : wellColour(status);
   const [first = "", ...rest] = wrap(verdictOf(status, concerns), width, "", "  ");
   return [first.replace(verdict, colour.bold(paint(verdict))), ...rest];
 }
+
+/** Returns the colour of a sum that is in order. A part of the fleet is not green, because the rest may be down. */
+export const wellColour = (status: FleetStatus): ((text: string) => string) =>
+  isPart(status) ? (text) => text : colour.green;
 
 export const describeNoQuorum = ({ alive, quorum, declared }: FleetStatus["voters"]): string =>
   `no quorum: it takes ${quorum} of the ${declared} voters, and ${alive} ${alive === 1 ? "is" : "are"} alive`;

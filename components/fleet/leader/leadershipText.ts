@@ -18,7 +18,7 @@ export function describeLeadership(leadership: Leadership): string {
       return `${names}${how}${leaders[0] === planned ? "" : `; ${wanted(planned)}`}`;
     }
     case "several":
-      return `several: ${names} lead at the same time; ${wanted(planned)}`;
+      return `several: ${describeLeaderTrouble(leadership)}`;
     case "waiting":
       return planned === null
         ? `waiting: the daemons have just started, but ${wanted(planned)}`
@@ -28,6 +28,16 @@ export function describeLeadership(leadership: Leadership): string {
     case "unknown":
       return "unknown: no daemon that could be asked confirms one";
   }
+}
+
+/** Says what is wrong with the leadership, in words that need no label before them. */
+export function describeLeaderTrouble(leadership: Leadership): string {
+  const { state, planned, leaders } = leadership;
+  if (state === "none") return `nobody leads: ${whyNone(leadership)}`;
+  if (state === "waiting") return `nobody leads yet; ${describeLeadership(leadership)}`;
+  return state === "several"
+    ? `${hostList(leaders, SHOWN_HOSTS)} lead at the same time; ${wanted(planned)}`
+    : `the leader is ${describeLeadership(leadership)}`;
 }
 
 function wanted(planned: string | null): string {

@@ -1,7 +1,6 @@
-/** Renders the block `Next:`, with which every screen ends, for a terminal, Markdown or the status page. Pure. */
+/** Renders the block `Next:`, with which every screen ends, for a terminal or Markdown. Pure. */
 
 import { wrap } from "../../shared/columns";
-import { escapeHtml } from "../../shared/html";
 import { fenced, inline } from "../../shared/markdownText";
 import { singleLine } from "../../shared/untrusted";
 import { type Action, chooseSteps, type NextStep } from "./nextStep";
@@ -21,14 +20,14 @@ export function renderNext(
   const { shown, more } = chooseSteps(steps, most);
   if (shown.length === 0) return [];
   const rest = more === 1 ? "1 less urgent step is" : `${more} less urgent steps are`;
-  return format(
-    shown.map((step) => [
-      sentence(step, false),
-      ...(step.or ?? []).map((one) => sentence(one, true)),
-    ]),
-    more === 0 ? null : `${rest} not shown.`,
-  );
+  return format(shown.map(actionsOf), more === 0 ? null : `${rest} not shown.`);
 }
+
+/** Returns the step and its alternatives, each with a finished sentence. */
+export const actionsOf = (step: NextStep): Action[] => [
+  sentence(step, false),
+  ...(step.or ?? []).map((one) => sentence(one, true)),
+];
 
 /** Ends the advice with a colon before a command, and with a full stop otherwise. */
 function sentence({ advice, command }: Action, isAlternative: boolean): Action {
@@ -69,16 +68,4 @@ export const asMarkdown: StepFormat = (steps, more) => [
     ]);
   }),
   ...(more === null ? [] : ["", more]),
-];
-
-export const asHtml: StepFormat = (steps, more) => [
-  '<section class="next"><h2>Next</h2><ol>',
-  ...steps.map((actions) => {
-    const parts = actions.map(
-      ({ advice, command }) =>
-        `<p>${escapeHtml(advice)}</p>${command ? `<pre tabindex="0"><code>${escapeHtml(command)}</code></pre>` : ""}`,
-    );
-    return `<li>${parts.join("")}</li>`;
-  }),
-  `</ol>${more === null ? "" : `<p>${more}</p>`}</section>`,
 ];

@@ -144,5 +144,5 @@ export function look({
   );
   const problems = listed.filter((line) => /^(- | {4}\w)/.test(line));
   const page = renderPage(status, EXAMPLE_TIME, undefined, adviser);
-  return { status, screen, page, lines, said, next, problems };
+  return { status, adviser, screen, page, lines, said, next, problems };
 }

@@ -4,7 +4,7 @@ import {
   type CommandScope,
 } from "../../../../components/fleet/next/commandLine";
 import { type NextStep } from "../../../../components/fleet/next/nextStep";
-import { asHtml, asMarkdown, asText, renderNext } from "../../../../components/fleet/next/render";
+import { asMarkdown, asText, renderNext } from "../../../../components/fleet/next/render";
 import { clipMiddle } from "../../../../components/shared/columns";
 import { mistakeIn } from "../../../docs/fleetParser";
 
@@ -101,9 +101,6 @@ describe("the block Next", () => {
     expect(renderNext(steps, asText(80))[1]).toBe("  1. See @all Next: <i>:");
     expect(renderNext(steps, asMarkdown).join("\n")).toBe(
       "**Next:**\n\n1. `See @all Next: <i>:`\n\n   ```bash\n   <b>\n   ```",
-    );
-    expect(renderNext(steps, asHtml)[1]).toBe(
-      '<li><p>See @all Next: &#60;i&#62;:</p><pre tabindex="0"><code>&#60;b&#62;</code></pre></li>',
     );
   });
 });
