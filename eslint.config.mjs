@@ -158,7 +158,6 @@ export default tseslint.config(
     ],
     rules: { "fleet/through-connector": "error" },
   },
-  { files: ["components/shared/http.ts"], rules: { "no-restricted-globals": "off" } },
   only(["cli/**"], NO_PULUMI),
   {
     ...only(["components/**"], NO_PULUMI),

@@ -4,7 +4,7 @@ exports.ENTRY_POINTS = {
   "index.ts": ["@pulumi/*", "ssh2", "undici"],
   "components/program/declare.ts": ["@pulumi/*", "ssh2", "undici"],
   "components/fleet/common/previewReader.ts": [],
-  // undici is large, and loaded only behind a proxy.
+  // undici is large, and loaded only for a call to an API.
   "cli/main.ts": ["ssh2", "undici"],
   "lab/engine/launch/launcher.ts": [],
   "lab/providers/command/main.ts": ["ssh2"],

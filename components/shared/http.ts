@@ -2,7 +2,7 @@
 
 import { hasLogin, maskLogins } from "../../hosts/logins";
 import { isSecretName, maskCredentials } from "./httpErrors";
-import { fetchWithProxy, hasProxy } from "./httpProxy";
+import { fetchOnce } from "./httpTransport";
 
 export interface HttpRequest {
   /** @default "GET" */
@@ -139,13 +139,9 @@ function checkedHeaders(headers: HttpRequest["headers"]): Headers {
   }
 }
 
-const fetchOnce: Transport = (request, signal) =>
-  hasProxy(process.env) ? fetchWithProxy(request, signal) : fetch(request, { signal });
-
 async function readWhole(response: Response, request: HttpRequest): Promise<Response> {
   const body =
     response.body &&
     (response.ok ? await response.arrayBuffer() : maskCredentials(await response.text(), request));
-  // Servers send statuses up to 999, which the constructor refuses.
-  return new Response(body, { headers: response.headers, status: Math.min(response.status, 599) });
+  return new Response(body, { headers: response.headers, status: response.status });
 }
