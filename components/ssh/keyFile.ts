@@ -1,12 +1,12 @@
 /** Reads the file that `ssh_key` names: a private key, or at least which of the agent's keys it stands for. */
 
-import { createPrivateKey, sign } from "node:crypto";
+import { createPrivateKey, type KeyObject, sign } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { type ParsedKey, utils } from "ssh2";
 import { type Certificate, parseCertificate } from "./certificate";
-import { isFido, keyOfLine, WireReader } from "./wire";
+import { encodeStrings, isFido, keyOfLine, WireReader } from "./wire";
 
 export interface UnusableKeyFile {
   readonly kind: "missing" | "unreadable" | "encrypted" | "public" | "fido" | "invalid";
@@ -68,7 +68,7 @@ function parseKeyFile(content: Buffer): KeyFile {
   const certificate = parseCertificate(keyOfLine(text), "");
   if (certificate)
     return { kind: "public", why: "it is a certificate", publicKey: certificate.publicKey };
-  const readable = fromPkcs8(content);
+  const readable = fromOpenSsl(content);
   const parsed = utils.parseKey(readable) as ParsedKey | ParsedKey[] | Error | undefined;
   const key = Array.isArray(parsed) ? parsed[0] : parsed;
   if (key === undefined || key instanceof Error) {
@@ -82,21 +82,39 @@ function parseKeyFile(content: Buffer): KeyFile {
 }
 
 /**
- * Converts a key from PKCS #8, which OpenSSL and some cloud consoles write, and which `ssh` reads but ssh2 does not.
- * Any other content is returned as it is.
+ * Converts a key that OpenSSL reads, as `ssh` does. ssh2 takes neither PKCS #8, which some cloud consoles write, nor a
+ * file with other text before the key. Any other content is returned as it is.
  */
-function fromPkcs8(content: Buffer): Buffer | string {
-  if (!content.includes("-----BEGIN PRIVATE KEY-----")) return content;
+function fromOpenSsl(content: Buffer): Buffer | string {
+  if (!/-----BEGIN (RSA |EC )?PRIVATE KEY-----/.test(content.toString("latin1"))) return content;
   try {
     const key = createPrivateKey(content);
+    if (key.asymmetricKeyType === "ed25519") return inOpenSshFormat(key);
     return key.export({ format: "pem", type: key.asymmetricKeyType === "ec" ? "sec1" : "pkcs1" });
   } catch {
-    // It is damaged, or neither RSA nor ECDSA.
+    // It is damaged, has a passphrase, or is of a type that SSH does not use.
     return content;
   }
 }
 
 const MAGIC = "openssh-key-v1\0";
+
+/** Writes an Ed25519 key in the only format in which ssh2 reads one (PROTOCOL.key in OpenSSH's source). */
+function inOpenSshFormat(key: KeyObject): string {
+  const { d = "", x = "" } = key.export({ format: "jwk" });
+  const point = Buffer.from(x, "base64url");
+  const publicKey = encodeStrings("ssh-ed25519", point);
+  const secret = encodeStrings(Buffer.concat([Buffer.from(d, "base64url"), point]), "");
+  // Two equal check numbers come first, and the padding fills the last block of eight bytes.
+  const section = Buffer.concat([Buffer.alloc(8), publicKey, secret, Buffer.of(1, 2, 3, 4, 5)]);
+  const body = Buffer.concat([
+    Buffer.from(MAGIC),
+    encodeStrings("none", "none", ""),
+    Buffer.of(0, 0, 0, 1),
+    encodeStrings(publicKey, section),
+  ]).toString("base64");
+  return `-----BEGIN OPENSSH PRIVATE KEY-----\n${body}\n-----END OPENSSH PRIVATE KEY-----\n`;
+}
 
 /**
  * Returns the public key in a private key file. OpenSSH's format has it in clear, also under a passphrase (PROTOCOL.key

@@ -14,6 +14,7 @@ import { type CertifiedKey, whyInvalid, whyRefused } from "./certificate";
 import { type Credential, MORE_IN_AGENT, OTHER_AGENT } from "./credentials";
 import { DialFailure, seconds, KEY_CHANGED, type KeyFault } from "./failure";
 import { algorithmsOf, fingerprint, type HostKey, hostKeyFromWire } from "./hostKey";
+import { exchangeFailed, EXCHANGES } from "./keyExchange";
 import { DEADLINE } from "./limits";
 import { saying } from "./output";
 import { AgentKeys } from "./sshAgent";
@@ -21,12 +22,6 @@ import { allowCertificates, onRefusal, type LoginRefusal, softwareOf } from "./u
 
 /** A message names this many certificates at most, because an agent collects one with every renewal. */
 const SHOWN_CERTIFICATES = 2;
-
-/**
- * This key exchange is offered first. It is as strong as Curve25519, for which ssh2 encodes and decodes each key with
- * OpenSSL; that takes a tenth of the time of `fleet status`. A host without it picks the next one.
- */
-const QUICK_EXCHANGE = "ecdh-sha2-nistp256";
 
 interface SshError extends Error {
   readonly level?: string;
@@ -90,7 +85,7 @@ export async function login(
       keepaliveInterval: 15_000,
       keepaliveCountMax: 4,
       algorithms: {
-        kex: { remove: [QUICK_EXCHANGE], prepend: [QUICK_EXCHANGE], append: [] },
+        kex: EXCHANGES,
         serverHostKey: [...algorithmsOf(pinned.type)] as ServerHostKeyAlgorithm[],
       },
       hostVerifier: (bytes: Buffer) => {
@@ -218,7 +213,6 @@ function describe(
     );
   if (error.level === "agent")
     return new DialFailure("login-refused", `login failed for ${user}: the ssh agent: ${text}`);
-  if (/^Handshake failed: no matching/.test(text))
-    return new DialFailure("closed", `the key exchange failed: ${text.slice(18)}`);
+  if (/^Handshake failed: no matching/.test(text)) return exchangeFailed(text.slice(18));
   return new DialFailure("closed", `the connection broke: ${text}`);
 }

@@ -7,6 +7,7 @@ import { type Budget, budgetOf, type TimeLimits } from "./budget";
 import { makeDialContext, type DialContext } from "./dialContext";
 import { DialFailure, seconds, Untrusted, type UnreachableKind } from "./failure";
 import { algorithmsOf, type HostKey, hostKeyFromWire } from "./hostKey";
+import { exchangeFailed } from "./keyExchange";
 import { DEADLINE } from "./limits";
 import { endpointOf, noteAnswer } from "./recentAnswers";
 import { withRoute } from "./route";
@@ -85,13 +86,12 @@ async function exchangeKeys(
 ): Promise<HostKey> {
   const client = new Client();
   client.on("error", () => undefined);
-  const broken = (why: string) => new DialFailure("closed", `the key exchange failed: ${why}`);
   return budget.phase<HostKey>(
     DEADLINE,
     ({ resolve, reject }) => {
       let shown: HostKey | undefined;
-      const onError = (error: Error) => reject(broken(error.message.slice(0, 120)));
-      const onClose = () => reject(broken("the server closed the connection"));
+      const onError = (error: Error) => reject(exchangeFailed(error.message.slice(0, 120)));
+      const onClose = () => reject(exchangeFailed("the server closed the connection"));
       const onHandshake = () => {
         client.end();
         if (shown) resolve(shown);

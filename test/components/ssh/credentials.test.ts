@@ -162,6 +162,27 @@ it.each([
   expect(await login(path, keys)).toEqual({ reason: null, attempts: ONE_KEY });
 });
 
+it.each([
+  ["an Ed25519 key in PKCS #8", "genpkey -algorithm ed25519"],
+  ["a key after its curve's parameters", "ecparam -genkey -name prime256v1"],
+  ["a key after its description", "genpkey -algorithm EC -pkeyopt group:P-384 -text"],
+])("reads %s, also with Windows's line ends", async (_, words) => {
+  delete process.env["SSH_AUTH_SOCK"];
+  const text = execFileSync("openssl", words.split(" "), { encoding: "utf8" });
+  const path = file("made.pem", text);
+  // Before version 10, ssh-keygen reads no such Ed25519 key. Its last 32 bytes in DER are the public key.
+  const der = execFileSync("openssl", ["pkey", "-pubout", "-outform", "DER"], { input: text });
+  const head = Buffer.from("AAAAC3NzaC1lZDI1NTE5AAAAIA==", "base64");
+  const line = words.includes("ed25519")
+    ? `ssh-ed25519 ${Buffer.concat([head, der.subarray(-32)]).toString("base64")}`
+    : execFileSync("ssh-keygen", ["-yf", join(home, "made.pem")], { encoding: "utf8" });
+  for (const one of [path, file("windows.pem", text.replaceAll("\n", "\r\n"))])
+    expect(await login(one, { private: text, public: line })).toEqual({
+      reason: null,
+      attempts: ONE_KEY,
+    });
+});
+
 it("takes no public key from a file that is empty or cut off", async () => {
   locked("whole", operator);
   const lines = readFileSync(join(home, "whole"), "utf8").trim().split("\n");
