@@ -17,7 +17,8 @@ export function progress(): VisibleProgress {
   if (process.stderr.isTTY) {
     // eslint-disable-next-line @typescript-eslint/no-require-imports -- otherwise every command would pay for loading it
     const { default: ora } = require("ora") as typeof Ora;
-    const spinner = ora({ stream: process.stderr }).start();
+    // To discard keys, ora would put the terminal into raw mode, where Ctrl-C sends no signal.
+    const spinner = ora({ stream: process.stderr, discardStdin: false }).start();
     return {
       step: (text) => void spinner.stopAndPersist({ symbol: stamp(), text }).start(""),
       detail: (text) => void (spinner.text = clip(text, (process.stderr.columns ?? 80) - 4)),
