@@ -24,6 +24,8 @@ fields = sys.stdin.read().strip().split(":")
 context = ssl.create_default_context()
 if os.path.exists(authority):
     context.load_verify_locations(authority)
+    # From Python 3.13 on, the default refuses an authority that plain `openssl req -x509` has made.
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
 reasons = set()
 
 

@@ -17,6 +17,13 @@ class Failed(Exception):
     """The path did not open; the text says why."""
 
 
+def _client_context(certificate: "str | None" = None) -> ssl.SSLContext:
+    """From Python 3.13 on, the default is strict, and refuses an authority that plain `openssl req -x509` has made."""
+    context = ssl.create_default_context(cadata=certificate)
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return context
+
+
 class Dialler:
     """`source` is the local address to come from; `context` checks certificates."""
 
@@ -26,7 +33,7 @@ class Dialler:
 
     def trust(self, ca_file):
         """The system's certificates, and a file's. @raises OSError, ssl.SSLError"""
-        context = ssl.create_default_context()
+        context = _client_context()
         if ca_file is not None:
             context.load_verify_locations(ca_file)
         context.set_alpn_protocols(["http/1.1"])
@@ -41,7 +48,7 @@ class Dialler:
         Encrypts a connection from here on. @param certificate PEM text of the only one that is trusted; None: those of
         `trust` @raises Failed
         """
-        context = ssl.create_default_context(cadata=certificate) if certificate else self.context
+        context = _client_context(certificate) if certificate else self.context
         await start_tls(wire, context, seconds, server_hostname=name)
 
     async def _open(self, way, make):

@@ -3,6 +3,8 @@ import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import * as http from "node:http";
+import { createServer } from "node:https";
+import { type AddressInfo } from "node:net";
 import { join } from "node:path";
 import {
   authorityOf,
@@ -149,6 +151,21 @@ async function secretsOf(attempt: Attempt = {}): Promise<[string, string, null]>
   expect(said).toContain("\ngot ");
   return JSON.parse(said.split("\ngot ")[1] ?? "") as [string, string, null];
 }
+
+it("trusts an authority that plain openssl has made, which Python 3.13 would refuse", async () => {
+  const cwd = temporaryFolder();
+  const make = `key="-newkey ed25519 -nodes"; echo subjectAltName=DNS:localhost > names
+    openssl req -x509 $key -keyout ca.key -out ca.crt -subj /CN=own
+    openssl req $key -keyout key -subj /CN=localhost |
+      openssl x509 -req -CA ca.crt -CAkey ca.key -CAcreateserial -extfile names | cat - key`;
+  const pem = execFileSync("sh", ["-ec", make], { cwd, stdio: "pipe" });
+  const server = createServer({ key: pem, cert: pem }, (_, answer) => answer.writeHead(418).end());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  const said = await start({ at: { ...entry, port, certificate: join(cwd, "ca.crt") } });
+  server.close();
+  expect(said).toContain("HTTP Error 418");
+});
 
 it("never edits a client that start scripts pin", () => {
   expect(CLIENT_VERSIONS.map((path) => sha256(readSource(path)))).toEqual([
