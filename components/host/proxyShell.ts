@@ -8,7 +8,7 @@ import { type RemoteScript } from "./remoteText";
 const RUN_FIRST_LINE = `exec sh -c 'set --; [ "$(id -u)" = 0 ] || ! sudo -n true 2>/dev/null || set -- sudo -n; exec "$@" sh -c "read -r line; eval \\"\\$line\\""'`;
 
 /** Reads the system's proxy variables, as a simpler form of payload/agent/network/system_proxy.py. */
-const FROM_FILES = String.raw`for one in $(sed -n -E "s/^(export +)?((https?|no)_proxy)=[\"']?([^\"' \$][^\"' ]*).*/\2=\4/p" /etc/profile.d/*.sh /etc/environment 2>/dev/null); do export "$one"; done`;
+const FROM_FILES = String.raw`for one in $(sed -n -E "s/^(export[[:blank:]]+)?((https?|no)_proxy)=[\"']?([^\"' \$][^\"'[:space:]]*).*/\2=\4/p" /etc/profile.d/*.sh /etc/environment 2>/dev/null | sed 's/;$//'); do export "$one"; done`;
 
 /**
  * Wraps a script so that it runs with the proxy's variables.

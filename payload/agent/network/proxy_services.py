@@ -55,7 +55,7 @@ def text_of(service: str, chosen: proxy.Proxy) -> str:
 
 
 def installed(name: str) -> proxy.Proxy | None:
-    found = system_proxy.parse(files.text_of(path_of(name)))
+    found = system_proxy.parse(files.text_of(path_of(name)), is_script=True)
     return proxy.choose({}, None, (name, found))
 
 

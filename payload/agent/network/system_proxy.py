@@ -15,7 +15,7 @@ SOURCES = (
 )
 # Tailscale's own package has its proxy in these files.
 TAILSCALED = ("/etc/default/tailscaled", "/etc/systemd/system/tailscaled.service.d/*.conf")
-SYSTEMD_KEYS = ("Environment=", "DefaultEnvironment=")
+SYSTEMD_KEYS = ("Environment", "DefaultEnvironment")
 
 
 def find(sources: tuple[str, ...]) -> tuple[str, dict[str, str]]:
@@ -34,52 +34,33 @@ def find(sources: tuple[str, ...]) -> tuple[str, dict[str, str]]:
 def parse(text: str, is_script: bool = False) -> dict[str, str]:
     if "_proxy" not in text.lower():
         return {}
-    assigned: dict[str, str] = {}
-    for line in text.splitlines():
-        # An indented line of a script is in a function or a condition, so it may never run.
-        if not (is_script and line[:1].isspace()):
-            assign(line.strip(), assigned, is_script)
-    return normalized(assigned)
+    # The import is deferred, because most hosts have no proxy.
+    from agent.system import assignments
+
+    read = assignments.of_script if is_script else assignments.of_environment
+    variables = read(text.lstrip("\ufeff"), {"no_proxy": "", "NO_PROXY": ""})
+    return normalized(of_systemd(text)) or normalized(variables)
 
 
-def assign(line: str, assigned: dict[str, str], is_script: bool) -> None:
-    """Adds a line's NAME=value pairs to `assigned`. In a script, it expands known variables."""
-    key = next((key for key in SYSTEMD_KEYS if line.startswith(key)), "")
-    line = line[len(key) :]
-    for word in words_of(line[7:] if line.startswith("export ") else line):
-        name, equals, value = word.partition("=")
-        if not equals or not name.isidentifier():
-            return
-        if is_script and "$" in value and "='" not in line:
-            import string
+def of_systemd(text: str) -> dict[str, str]:
+    """Returns the variables that a unit, or systemd's own configuration, sets."""
+    import contextlib
+    import shlex
 
-            try:
-                value = string.Template(value).substitute({"no_proxy": "", **assigned})
-            except (KeyError, ValueError):
-                # Skip a value that only a real shell could expand.
-                continue
-        if not (is_script and "`" in value):
-            assigned[name] = value
-
-
-def words_of(line: str) -> list[str]:
-    """Splits at blanks outside of quotes, and drops the quotes."""
-    words, quote = [""], ""
-    for character in line.rstrip(";"):
-        if character == quote or (not quote and character in "\"'"):
-            quote = "" if quote else character
-        elif character.isspace() and not quote:
-            words.append("")
-        else:
-            words[-1] += character
-    return [word for word in words if word]
+    words = []
+    for line in "\n".join(text.splitlines()).replace("\\\n", " ").splitlines():
+        key, _, value = line.partition("=")
+        # systemd also ignores a line with an open quote.
+        with contextlib.suppress(ValueError):
+            words += shlex.split(value) if key.strip() in SYSTEMD_KEYS else []
+    return {name: value for name, equals, value in (one.partition("=") for one in words) if equals}
 
 
 def normalized(variables: dict[str, str]) -> dict[str, str]:
     """Returns the proxy variables under their lower-case names, with a scheme in each address."""
     found = {}
     for name in NAMES:
-        value = variables.get(name) or variables.get(name.upper())
+        value = (variables.get(name) or variables.get(name.upper(), "")).rstrip(";")
         if value:
             found[name] = value if name == "no_proxy" or "://" in value else "http://" + value
     return found

@@ -10,7 +10,7 @@ import os
 from agent import state
 from agent.paths import BASE
 from agent.release.launcher import ABOUT_MACHINE, SECRET_WORDS
-from agent.system import files, inspection
+from agent.system import assignments, files, inspection
 from agent.system.shell import PATH
 
 SYSTEM_PATH = PATH.split(":")
@@ -60,29 +60,36 @@ def container_processes() -> list[int]:
     return sorted(supervisors)[:1] + sorted(children)[:1] + ([] if is_stub else [1])
 
 
-def parse(text: str) -> dict[str, str]:
-    """Returns the unindented assignments of a script. Indented ones depend on a condition."""
-    variables: dict[str, str] = {}
-    for line in text.splitlines():
-        name, equals, value = line[7 if line.startswith("export ") else 0 :].partition("=")
-        if not equals or not name.isidentifier():
-            continue
-        value = value.strip()
-        if len(value) > 1 and value[0] == value[-1] and value[0] in "'\"":
-            value = value[1:-1]
-        known = dict({"PATH": PATH, "LD_LIBRARY_PATH": ""}, **variables)
-        for other in sorted(known, key=len, reverse=True) if "$" in value else []:
-            value = value.replace(f"${{{other}}}", known[other]).replace(f"${other}", known[other])
-        if not any(character in value for character in "$`\0"):
-            variables[name] = value
-    return variables
+def of_files() -> list[dict[str, str]]:
+    """Returns the variables of each of FILES. A file may refer to those of the files before it."""
+    found: list[dict[str, str]] = []
+    known: dict[str, str] = {}
+    for pattern in FILES:
+        group = []
+        for path in sorted(files.matching(pattern)):
+            text = (inspection.quiet_read(path) or b"").decode("utf-8-sig", "replace")
+            # The search paths are joined later, so each file starts with the system's.
+            group.append(parse(text, path, dict(known, PATH=PATH, LD_LIBRARY_PATH="")))
+            known.update(group[-1])
+        # As in a login, the last of the scripts that set a variable wins.
+        last = {name: known[name] for one in group for name in one if is_allowed(name)}
+        last.pop("LD_LIBRARY_PATH", None)
+        found += [last, *group]
+    return found
+
+
+def parse(text: str, path: str, known: dict[str, str]) -> dict[str, str]:
+    """Returns a file's variables, without those whose value is not known."""
+    if os.path.basename(path) == "environment":
+        variables, unusable = assignments.of_environment(text, known), "$`\0"
+    else:
+        variables, unusable = assignments.of_script(text, known), "\0"
+    return {name: value for name, value in variables.items() if set(unusable).isdisjoint(value)}
 
 
 def sources(pids: list[int]) -> list[dict[str, str]]:
     """Returns every environment found on this host, the most authoritative first."""
-    found = [process_variables(pid) for pid in pids]
-    for path in [path for pattern in FILES for path in sorted(files.matching(pattern))]:
-        found.append(parse((inspection.quiet_read(path) or b"").decode("utf-8", "replace")))
+    found = [*map(process_variables, pids), *of_files()]
     return [*found, dict(os.environ), state.load().get("startEnvironment", {})]
 
 

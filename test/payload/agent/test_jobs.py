@@ -76,7 +76,8 @@ class Image(unittest.TestCase):
         text = (
             """export A="a b"\nB=c d=e\n# C=1\n  D=1\nE=$(id)\nPATH=/a:$PATH\nPATH="/b:${PATH}"\n"""
         )
-        self.assertEqual(image.parse(text), {"A": "a b", "B": "c d=e", "PATH": f"/b:/a:{PATH}"})
+        found = image.parse(text, "/etc/environment", {"PATH": PATH})
+        self.assertEqual(found, {"A": "a b", "B": "c d=e", "D": "1", "PATH": f"/b:/a:{PATH}"})
 
     def test_an_environment_that_no_source_names_counts_if_it_has_torch(self):
         empty = tree({"lib/python3.11/site-packages/other.py": ""})

@@ -28,9 +28,18 @@ class Parse(unittest.TestCase):
             f'PATH="/bin"\nhttps_proxy="{URL}"',
             f"export HTTPS_PROXY='{URL}' # office\r\n",
             "https_proxy=proxy.test:3128",
+            f"https_proxy={URL}; export https_proxy",
+            f"\ufeffexport\thttps_proxy={URL};",
+            f"ftp_proxy=other.test https_proxy={URL} # office",
+            f"[Service]\r\nEnvironment = LANG=C \\\r\n  https_proxy={URL}\r\n",
             f'[Manager]\nDefaultEnvironment="LANG=C" "HTTPS_PROXY={URL}"',
         ):
             self.assertEqual(system_proxy.parse(text), {"https_proxy": URL}, text)
+
+    def test_a_password_in_an_environment_file_stays_as_it_is(self):
+        url = "http://DOM\\al:a$b#c&d;(e`@proxy.test:3128"
+        for text in f"https_proxy={url}", f'https_proxy="{url}" # office':
+            self.assertEqual(system_proxy.parse(text), {"https_proxy": url})
 
     def test_a_script_may_refer_to_its_own_variables(self):
         text = f'P={URL}\nexport http_proxy="$P" https_proxy=${{P}}\nexport no_proxy=$(hostname)'
