@@ -20,6 +20,7 @@ from copies.copy_rules import CopyError
 from copies.copy_space import Limit, reserve
 from copies.copy_staging import staging
 from copies.standby_content import may_replace
+from copies.standby_retention import TRAINING_FILES
 from copies.standby_store import remove
 from forwarder import atomic
 from forwarder.transfers.transfer_listing import COMPANIONS, Entry, log_of
@@ -31,7 +32,8 @@ MODELS = ("models/", "data/models/")
 def backup_path(host: Host, entry: Entry, term: int, target: str, download: str) -> str | None:
     """
     Returns where to back up `target` before `download` replaces it, or None if no backup is needed.
-    A model from an earlier leadership term is backed up, since the current leader may lack it.
+    A model from an earlier leadership term is backed up, since the current leader may lack it. So
+    is a training file of such a term, if the download has less than half as much content.
     """
     if os.path.islink(target) or not os.path.isfile(target):  # Replacing a symlink loses no data.
         return None
@@ -40,7 +42,11 @@ def backup_path(host: Host, entry: Entry, term: int, target: str, download: str)
     # `received` is set if the local file came from a leader, and has not been modified since.
     received = None if wal_files else received_positions(service).get(entry.path)
     if received:
-        is_at_risk = is_model and received.term != term and not filecmp.cmp(target, download, False)
+        is_at_risk = received.term != term and (
+            not filecmp.cmp(target, download, False)
+            if is_model
+            else entry.path.startswith(TRAINING_FILES) and not may_replace(target, download)
+        )
         return backup_path_for_term(entry.path, received.term) if is_at_risk else None
     backup = f"{DISPLACED}/{entry.path}"
     if is_model and marks.has_led:

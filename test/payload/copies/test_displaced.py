@@ -3,11 +3,13 @@
 import os
 from unittest import mock
 
-from test_manifest import MODEL, archive
+from test_manifest import MODEL, SAMPLES, archive
 from test_space import PERCENT, OnSmallDisk
 from test_standby import make_database
 
 from agent.facts import copy_status
+from copies.copy_job import Job
+from copies.copy_rules import Rule
 
 KEPT = "data/displaced/" + MODEL
 
@@ -51,6 +53,16 @@ class Displaced(OnSmallDisk):
             },
         )
         self.assertEqual(self.own(MODEL), archive("of term 3"))
+
+    def test_a_former_leader_s_training_file_is_kept_if_a_much_smaller_one_replaces_it(self):
+        rule = Rule("training-files", [SAMPLES], [], 60, 1 << 30)
+        # Only the last of these has less than half of a file from an earlier term.
+        for self.leader.term, size in ((1, 90_000), (1, 20_000), (2, 15_000), (3, 1000)):
+            self.leader.write(SAMPLES, archive("x" * size))
+            Job(self.host, rule, self.leader).run(float("inf"))
+        self.assertEqual(self.named()["paths"], ["data/training/term-2/a.npz"])
+        kept = self.own("data/displaced/data/training/term-2/a.npz")
+        self.assertEqual((kept, self.own(SAMPLES)), (archive("x" * 15_000), archive("x" * 1000)))
 
     def test_a_model_that_the_new_leader_has_had_is_not_fetched_again_or_kept(self):
         self.receive()
