@@ -1,5 +1,6 @@
 /** Checks what a stack lacks of the set-up in docs/start/production.md, in the order of that page. Pure. */
 
+import { bestVoter, standbyIn } from "../../components/features/copies/standby/choice";
 import {
   OFFER_RELAYS,
   stepsToOpenRelay,
@@ -188,17 +189,24 @@ function torch(situation: ProductionStack): Check {
 }
 
 function standby(situation: ProductionStack): Check {
-  const { settings, plan } = situation;
-  const host = settings.standby?.host;
-  const why = host === undefined ? "the leader's data has no copy" : whyNoStandby(host, plan);
-  if (why === undefined) return ok("standby", `${host} keeps a copy of the leader's data`);
-  const fit = plan.voters.effective.find((name) => whyNoStandby(name, plan) === undefined);
-  // `--path` would fail on a name that stands alone, and a plain value would drop the other keys.
-  const fix =
-    host === undefined
-      ? commands(situation, `${SET} --path p2p:standby.host ${fit ?? "VOTER"}`, UP)
-      : `name ${fit ?? "it"} in p2p:standby, and run: ${commands(situation, UP)}`;
-  return failed("standby", why, fit ? fix : `add a voter that does not train, then: ${fix}`);
+  const { settings, plan, outputs } = situation;
+  const [none, up] = ["the leader's data has no copy", commands(situation, UP)];
+  if (!settings.standby)
+    return failed("standby", none, commands(situation, "pulumi config rm p2p:standby", UP));
+  const { host, isChosen } = standbyIn(settings.standby, outputs.standby ?? {}) ?? {};
+  if (host === undefined || host === plan.coordinator) {
+    const hasVoter = bestVoter(plan, plan.voters.effective) !== undefined;
+    return failed(
+      "standby",
+      none,
+      hasVoter ? up : `add a voter that others can reach, then: ${up}`,
+    );
+  }
+  // A failover asks more of a chosen standby than a copy does.
+  const why = isChosen && !settings.failover ? undefined : whyNoStandby(host, plan);
+  return why === undefined
+    ? ok("standby", `${host} keeps a copy of the leader's data`)
+    : failed("standby", why, `correct that, then: ${up}`);
 }
 
 function alerts(situation: ProductionStack): Check[] {

@@ -10,6 +10,7 @@ import { planOrErrors, readInventory } from "../shared/inventory/inventoryFile";
 import { NETWORK } from "../shared/stack/mistakes";
 import { loadStackContext } from "../shared/stack/settings";
 import { UsageError } from "../shared/terminal/usageError";
+import { findStandby } from "./data";
 import { type LeaderOptions } from "./options";
 
 const ACCEPT = `${VENV_PYTHON} -IB ${COPIER} accept`;
@@ -22,7 +23,8 @@ export async function runAcceptLoss(options: LeaderOptions): Promise<void> {
   const plan = planOrErrors(readInventory(file), file, planOptions)?.plan;
   if (!plan) return;
   if (plan.coordinator === null) throw new UsageError(`${file} chooses no leader`);
-  const names = new Set([plan.coordinator, settings.standby?.host ?? plan.coordinator]);
+  const { standby } = await findStandby(settings, plan);
+  const names = new Set([plan.coordinator, standby?.host ?? plan.coordinator]);
   const connector = sshConnector();
   const { isAccepted, lines } = await acceptLoss([...names], plan, connector);
   await connector.close();

@@ -2,11 +2,16 @@
 
 import {
   DATA,
+  type LeaderMove,
   leftBehind,
   obstaclesOf,
   withoutTransfers,
 } from "../../components/features/copies/leftBehind";
-import { describeCoverage, findCopy } from "../../components/features/copies/standbyCopy";
+import {
+  describeCoverage,
+  findCopy,
+  keepsCopy,
+} from "../../components/features/copies/standbyCopy";
 import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { carriesTransfers } from "../../components/fleet/settings/transfersMode";
@@ -18,14 +23,14 @@ import { type FleetPlan } from "../../hosts/plan/types";
 const PROBE_SECONDS = 10;
 
 export interface MoveData {
-  /** `p2p:standby.host`; null without the setting. */
+  /** The standby; null if there is none, or a chosen one has not answered. */
   readonly standby: string | null;
   /** Null unless the new leader is the standby, and has answered. */
   readonly copy: StandbyCopy | null;
   readonly text: string;
 }
 
-type Standby = FleetSettings["standby"];
+type Standby = LeaderMove["standby"];
 
 export async function dataOfMove(
   from: string,
@@ -35,8 +40,7 @@ export async function dataOfMove(
 ): Promise<MoveData> {
   if (!carriesTransfers(settings))
     return { standby: null, copy: null, text: withoutTransfers(from) };
-  const { standby } = settings;
-  const facts = await probe(standby ? [from, to, standby.host] : [], plan);
+  const { standby, facts } = await findStandby(settings, plan, [from, to]);
   const copy = (standby?.host === to && findCopy(to, facts)) || null;
   const move = { from, to, standby };
   const warnings =
@@ -50,17 +54,29 @@ export async function dataOfMove(
   return { standby: standby?.host ?? null, copy, text: text.flat().join("\n") };
 }
 
+/**
+ * Asks the voters which of them is the standby, because only the stack's state has a chosen one.
+ * @param others are probed too
+ */
+export async function findStandby(
+  { standby: settings }: Pick<FleetSettings, "standby">,
+  plan: FleetPlan,
+  others: readonly string[] = [],
+): Promise<{ standby: Standby; facts: Map<string, Facts | undefined> }> {
+  if (!settings) return { standby: null, facts: new Map() };
+  const voters = [settings.host ?? [], plan.voters.effective].flat();
+  const facts = await probe([...others, ...voters], plan);
+  const host = voters.find((name) => keepsCopy(findCopy(name, facts))) ?? settings.host;
+  return { standby: host === null ? null : { ...settings, host }, facts };
+}
+
 /** Probes these hosts. The voters speak for one that is self-managed. */
 async function probe(
   names: readonly string[],
   plan: FleetPlan,
 ): Promise<Map<string, Facts | undefined>> {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
-  const asksVoters = deployed.some(({ name, selfManaged }) => selfManaged && names.includes(name));
-  const hosts = deployed.filter(
-    ({ name, voter, selfManaged }) =>
-      !selfManaged && (names.includes(name) || (voter && asksVoters)),
-  );
+  const hosts = deployed.filter(({ name, selfManaged }) => !selfManaged && names.includes(name));
   if (hosts.length === 0) return new Map();
   const { probeHosts } = await import("../shared/remote/probeHosts");
   const { requestOf } = await import("../shared/remote/statusRequest");
@@ -81,5 +97,5 @@ export function describeMove(
   const state = copy
     ? `${to} is the standby, and ${describeCoverage(copy)}`
     : `${to} is the standby, but could not be asked for the age of its copy`;
-  return `${state}. If ${from} answers, the run takes a last copy. Afterwards, name another voter in p2p:standby`;
+  return `${state}. If ${from} answers, the run takes a last copy`;
 }

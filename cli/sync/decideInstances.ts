@@ -48,7 +48,7 @@ export interface DecisionOptions {
   /** The currency of a list that does not name that of its prices. */
   readonly currency?: string | undefined;
   /** The host that `p2p:standby` names. */
-  readonly standby?: string | undefined;
+  readonly standby?: string | null | undefined;
   readonly providerKeys?: ProviderKeys;
 }
 

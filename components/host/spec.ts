@@ -455,6 +455,11 @@ export interface FactsRequest {
   };
   /** Report how full the daemon says that these peers' disks are, because they cannot be probed. @default none */
   readonly disksOf?: readonly string[];
+  /** Report the size of what each list of patterns matches below `aiServicePath`. @default no report */
+  readonly sizeOf?: {
+    readonly files: readonly (readonly string[])[];
+    readonly exclude: readonly string[];
+  };
   /** Read the daemon's log for errors that recent releases have brought. @default false */
   readonly newErrors?: boolean;
   /** The values that the daemon's copy of the inventory is to have. @default those that it has */

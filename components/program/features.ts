@@ -3,6 +3,7 @@
 import { busyFeature } from "../features/busy/feature";
 import { confirmationFeature } from "../features/confirmation/feature";
 import { copiesFeature } from "../features/copies/feature";
+import { standbyFeature } from "../features/copies/standby/feature";
 import { transfersFeature } from "../features/copies/transfers/feature";
 import { providerAccessFeature } from "../features/credentials/providerAccess/feature";
 import { renewalsFeature } from "../features/credentials/renewals/feature";
@@ -52,6 +53,7 @@ export const FEATURES: readonly Feature[] = [
   tunnelsFeature,
   apiCredentialsFeature,
   identityFeature,
+  standbyFeature,
   pathsFeature,
   watchdogFeature,
   observerFeature,

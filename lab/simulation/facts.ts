@@ -1,6 +1,8 @@
 /** What a probe finds on a simulated host. The hosts have no network and no clock: daemons that run meet at once. */
 
 import { X509Certificate } from "node:crypto";
+import { RULES } from "../../components/features/copies/part";
+import { type StandbyRules } from "../../components/features/copies/standbyRules";
 import { IDENTITY_FILE } from "../../components/features/identity/part";
 import { sha256, shortDigest } from "../../components/host/digest";
 import { type Facts, factsSchema, NOTHING_FOUND } from "../../components/host/facts";
@@ -196,12 +198,30 @@ function preparedFacts(host: SimulatedHost, request: FactsRequest, around: Surro
       edits: null,
       managers: [],
     },
-    ...(transfers && { transfers: { access: "current", rsync: true, inbox: true, guard: null } }),
+    ...(transfers && {
+      transfers: {
+        access: "current",
+        rsync: true,
+        inbox: true,
+        guard: null,
+        copies: copiesOf(host, around),
+      },
+    }),
     ...(has(FORWARDER_SERVICE) && {
       paths: { ...forwarderFacts(host), activity: activityOf(host, around) },
     }),
     ...(has("tailscaled") && { tailnet: tailnetFacts(host) }),
   };
+}
+
+/** A standby has a current copy of whichever host leads. */
+function copiesOf(host: SimulatedHost, { running }: Surroundings): object | undefined {
+  const { standby } = JSON.parse(host.text(RULES) ?? "{}") as { standby?: StandbyRules };
+  if (standby?.host !== host.name) return undefined;
+  const source = running.find((one) => one !== host && leads(one))?.name ?? "a former leader";
+  const copy = { source, term: 1, ageSeconds: 1, maxAgeSeconds: standby.maxAge, error: null };
+  const role = leads(host) ? { leads: true } : {};
+  return { running: true, rules: [], standby: { ...copy, generations: 1, ...role } };
 }
 
 /** Returns the fingerprint of the certificate that the host has; null if it has none. */

@@ -21,6 +21,7 @@ from copies.copy_schedule import Schedule
 from copies.copy_send import send
 from copies.copy_source import Source, end_group
 from copies.copy_staging import sweep
+from copies.copy_upkeep import start_upkeep
 from copies.standby_move import moving, prefetch, take_over
 from copies.standby_store import Store
 from copies.standby_trash import DELETED, Trash
@@ -155,6 +156,7 @@ def main(argv: list[str]) -> None:
         if options.command == "run":
             with contextlib.suppress(Denied):  # With transfers off, no data volume is needed.
                 mounts.wait_for_mounts(host.access().service)
+            start_upkeep(host)
             Schedule(host).run()
         if os.stat(host.forwarder_state).st_uid != os.geteuid():
             sys.exit("error: run this as the daemon's user, who has to own the copies")

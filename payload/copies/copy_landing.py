@@ -15,18 +15,14 @@ import stat
 import threading
 import time
 import zipfile
-from typing import TYPE_CHECKING
-from urllib.parse import quote
 
 from copies.copy_rules import CopyError
 from copies.open_files import is_open
 from forwarder import atomic
+from forwarder.transfers.rating_counts import open_database
 from forwarder.transfers.rsync_command import Access
 from forwarder.transfers.rsync_links import is_within
 from forwarder.transfers.transfer_listing import COMPANIONS, SQLITE_HEADER, Entry, log_of
-
-if TYPE_CHECKING:
-    from sqlite3 import Connection
 
 PROTECTED = ("models", "data/training", "data/models")
 ARCHIVES, ZIP_HEADER = (".pth", ".npz"), b"PK\x03\x04"
@@ -54,14 +50,6 @@ def destination(access: Access, target_folder: str | None, path: str) -> str:
                     "error", f"{target_folder} leads into {name}, where no worker may write"
                 )
     return os.path.join(folder, os.path.basename(path))
-
-
-def open_database(path: str, options: str, timeout: float = 5) -> contextlib.closing[Connection]:
-    """Opens a database with URI options. sqlite3 is imported lazily, since a host may lack it."""
-    import sqlite3
-
-    uri = f"file:{quote(os.fsencode(path))}?{options}"
-    return contextlib.closing(sqlite3.connect(uri, timeout=timeout, isolation_level=None, uri=True))
 
 
 def is_database(path: str) -> bool:

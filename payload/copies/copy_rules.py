@@ -29,7 +29,7 @@ class Rule(NamedTuple):
 class Standby(NamedTuple):
     """Says how the leader's data is copied: to the standby's replica, and to a new leader."""
 
-    host: str | None  # Without `p2p:standby`, only a move of the leader uses these rules.
+    host: str | None  # The leader's rules name no chosen standby. They serve for a move.
     rule: Rule
     games: Rule | None
     # `databases` has patterns for the small databases, of which hourly snapshots (generations) are
@@ -40,6 +40,7 @@ class Standby(NamedTuple):
     max_age: int
     former: list[str]  # These nodes led before the last change of leader.
     keep_days: int = KEEP_DAYS  # A file that the leader has deleted is retained this long.
+    is_chosen: bool = False  # A run has chosen this host, so games must not cost it its jobs.
 
 
 def parse_rule(raw: Any) -> Rule:
@@ -63,7 +64,7 @@ def parse_standby(document: Any) -> Standby | None:
         parse_rule(raw["rule"]),
         raw["games"] and parse_rule(raw["games"]),
         *(raw[key] for key in ("databases", "lasting", "generations", "maxAge", "former")),
-    )._replace(keep_days=raw.get("keepDays", KEEP_DAYS))
+    )._replace(keep_days=raw.get("keepDays", KEEP_DAYS), is_chosen=raw.get("isChosen", False))
 
 
 class CopyError(Exception):

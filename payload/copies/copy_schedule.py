@@ -155,6 +155,8 @@ class Schedule:
                 time.time(),
             )
             for rule in self._rules
+            # The games that a chosen standby lacks are no failure. Its manifest names them.
+            if not (self._standby and self._standby.is_chosen and rule == self._standby.games)
         ]
 
     def _reload(self) -> None:
@@ -190,7 +192,7 @@ class Schedule:
             return Job(self._host, rule, source)
         if rule == self._standby.rule:
             return StandbyJob(self._host, self._standby, source)
-        return GamesJob(self._host, rule, source, max_age=self._standby.max_age)
+        return GamesJob(self._host, rule, source, standby=self._standby)
 
     def _assign_jobs(self, peers: dict[str, tuple[str, int]]) -> None:
         """Creates a job for each rule and source, reuses unchanged jobs, and cancels the rest."""
@@ -212,7 +214,9 @@ class Schedule:
                 self._idle[rule.name] = Failure("leader", text, since)
             for name in sources:
                 job = old.get((rule.name, name))
-                is_outdated = isinstance(job, StandbyJob) and job.standby != self._standby
+                is_outdated = (
+                    isinstance(job, (StandbyJob, GamesJob)) and job.standby != self._standby
+                )
                 is_same = job and (job.rule, job.source.address) == (rule, peers[name])
                 if job and is_same and not is_outdated:
                     del old[rule.name, name]

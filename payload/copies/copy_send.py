@@ -14,13 +14,13 @@ import subprocess
 import sys
 
 from copies.copy_host import Host
-from copies.copy_landing import open_database
 from copies.copy_rules import CopyError, size_text
 from copies.copy_space import Limit, reserve
 from copies.copy_staging import locked, staging, sweep
 from copies.open_files import is_open
 from copies.standby_retention import GAMES
 from forwarder.transfers import data_marks, fatal_words
+from forwarder.transfers.rating_counts import open_database
 from forwarder.transfers.rsync_command import FOR_STANDBY
 from forwarder.transfers.transfer_listing import Patterns, entry_of, log_of
 

@@ -12,10 +12,10 @@ import os
 import time
 
 from copies.copy_host import Host
-from copies.copy_rules import CopyError, Rule, SourceBusy
+from copies.copy_rules import CopyError, Rule, SourceBusy, Standby
 from copies.copy_source import Listing, Source
 from copies.standby_manifest import Manifest
-from copies.standby_room import require_room_for_games
+from copies.standby_room import require_room_below_mark, require_room_for_games
 from copies.standby_store import Store
 from copies.store_job import StoreJob
 from forwarder.transfers.transfer_listing import Entry, Patterns
@@ -25,10 +25,18 @@ class GamesJob(StoreJob):
     """In a move, the caller holds the store's lock."""
 
     def __init__(
-        self, host: Host, rule: Rule, source: Source, is_move: bool = False, max_age: int = 0
+        self,
+        host: Host,
+        rule: Rule,
+        source: Source,
+        is_move: bool = False,
+        standby: Standby | None = None,
     ) -> None:
         # The allowed lag includes one interval, because a failed copy is retried only after that.
-        super().__init__(host, rule, source, is_move, rule.interval + max_age)
+        super().__init__(
+            host, rule, source, is_move, rule.interval + (standby.max_age if standby else 0)
+        )
+        self.standby = standby
 
     def category_of(self, path: str) -> str:
         return "games"
@@ -66,6 +74,8 @@ class GamesJob(StoreJob):
 
     def _fetch(self, entry: Entry, target: str) -> int:
         if not self.is_move:
+            if self.standby and self.standby.is_chosen:
+                require_room_below_mark(self.host, self.store(), entry)
             require_room_for_games(self.store(), entry)
         return super()._fetch(entry, target)
 

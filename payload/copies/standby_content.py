@@ -12,8 +12,9 @@ from __future__ import annotations
 import contextlib
 import os
 
-from copies.copy_landing import is_database, open_database
+from copies.copy_landing import is_database
 from copies.standby_retention import ContentSize, may_discard
+from forwarder.transfers.rating_counts import open_database
 from forwarder.transfers.transfer_listing import log_of
 
 

@@ -31,7 +31,7 @@ from copies.copy_source import Listing, Source
 from copies.copy_space import Limit, exceeded_job_limit, free_space
 from copies.standby_manifest import Manifest
 from copies.standby_retention import TRAINING_FILES, has_halved
-from copies.standby_room import make_room
+from copies.standby_room import make_room, return_below_mark
 from copies.standby_store import Database, Store, count_ratings
 from copies.standby_trash import Trash
 from copies.store_job import StoreJob
@@ -69,7 +69,8 @@ class StandbyJob(StoreJob):
         store = self.store()
         loss = store.record.get("loss") if store.has_loss else None
         ratings, accepts = sorted(self._ratings(store)), store.is_loss_accepted
-        return {"ratings": ratings, "loss": loss, "accepts": accepts, "ids": store.ids}
+        report = {"ratings": ratings, "loss": loss, "accepts": accepts, "ids": store.ids}
+        return {**report, "isStandby": self.standby.host == self.host.name}
 
     def _ratings(self, store: Store) -> dict[str, int]:
         """Returns the number of ratings in each database of the copy that has some."""
@@ -140,6 +141,8 @@ class StandbyJob(StoreJob):
         hopeless = {path for path, one in self.failures.items() if one.kind in ("damaged", "size")}
         large = [one for one in pending if self._is_large(one.path) and one.path not in hopeless]
         with contextlib.suppress(CopyError, SourceBusy):
+            if self.standby.is_chosen:
+                return_below_mark(self.host, self.source, games)
             make_room(self.host, self.source, games, large)
 
     @contextlib.contextmanager
@@ -210,6 +213,9 @@ class StandbyJob(StoreJob):
         manifest.save()
         confirmed = ConfirmedSync(source=source, term=term, at=at)
         limit = exceeded_job_limit(self.host, store)
+        if not self.is_move:
+            role = "chosen" if self.standby.is_chosen else "named"
+            store.record.update({"role": role, "keepDays": self.standby.keep_days})
         store.update({"confirmed": confirmed, "error": error, "passedLimit": limit})
         if not self.is_move:
             self._expire(store, manifest)

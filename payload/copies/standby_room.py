@@ -1,6 +1,7 @@
 """
 The standby keeps the leader's games only in the room that its other files do not need. This refuses
-games that would take that room, and gives it back when those files grow.
+games that would take that room, and gives it back when those files grow. A chosen standby also
+keeps its games below a mark, five points under the limit at which its daemon gets no more jobs.
 Example: 10 GB are left below the cap, and the largest training file has 3 GB. A games database of
 8 GB is refused, because that file's next version would not fit beside it.
 Rules: components/features/copies/README.md
@@ -14,7 +15,7 @@ from copies.copy_host import Host, log
 from copies.copy_receipts import Receipt, load_current
 from copies.copy_rules import CopyError, Rule, size_text
 from copies.copy_source import Source
-from copies.copy_space import CAP_PERCENT, space_below_cap
+from copies.copy_space import CAP_PERCENT, disk_usage, space_below_cap
 from copies.standby_manifest import Manifest
 from copies.standby_retention import GAMES, purgeable
 from copies.standby_spares import spares
@@ -23,6 +24,7 @@ from copies.standby_trash import Trash, bytes_freed
 from forwarder.transfers.transfer_listing import Entry
 
 NO_ROOM = f"the other files need the room below the cap of {CAP_PERCENT} %; free some space"
+POINTS_BELOW_JOB_LIMIT = 5
 
 
 def sizes_in(manifest: Manifest) -> dict[str, int]:
@@ -43,6 +45,20 @@ def require_room_for_games(store: Store, entry: Entry) -> None:
     # The earlier version of these games stays until the new one has arrived.
     if shortfall(store, entry.size + max(0, largest - sizes.get(entry.path, 0))) > 0:
         raise CopyError("disk", f"{size_text(entry.size)} more do not fit: {NO_ROOM}")
+
+
+def space_below_mark(host: Host, store: Store) -> tuple[int, str]:
+    """Returns the bytes left below a chosen standby's mark, and a text that explains it."""
+    (total, used, _), percent = disk_usage(store.folder), host.disk_percent()
+    mark = percent - POINTS_BELOW_JOB_LIMIT
+    why = f"a chosen standby keeps games only up to {mark} % disk, so that it still gets jobs"
+    return total * mark // 100 - used, why
+
+
+def require_room_below_mark(host: Host, store: Store, entry: Entry) -> None:
+    room, why = space_below_mark(host, store)
+    if entry.size > room:
+        raise CopyError("disk", f"{size_text(entry.size)} more do not fit: {why}")
 
 
 def room_needed(entries: list[Entry], held: dict[str, int], most: int) -> int:
@@ -79,30 +95,46 @@ def make_room(host: Host, source: Source, rule: Rule, entries: list[Entry]) -> N
     if not entries or shortfall(store, sum(one.size for one in entries)) <= 0:
         return
     manifest = Manifest(store)
+    games = droppable_games(host, source, rule, manifest)
+    room = space_below_cap(store.folder) + bytes_freed(one.file for one in spares(store))
+    kept = sum(group[0].size for group in purgeable(Trash(store).files))
+    missing = room_needed(entries, sizes_in(manifest), room + sum(games.values()) + kept) - room
+    drop_games(store, manifest, games, missing, NO_ROOM)
+
+
+def return_below_mark(host: Host, source: Source, rule: Rule) -> None:
+    """Drops games like `make_room`, until the disk is below a chosen standby's mark again."""
+    store = Store(host.access().service)
+    room, why = space_below_mark(host, store)
+    if room < 0:
+        manifest = Manifest(store)
+        drop_games(store, manifest, droppable_games(host, source, rule, manifest), -room, why)
+
+
+def droppable_games(host: Host, source: Source, rule: Rule, manifest: Manifest) -> dict[str, int]:
+    """Returns the size of each file of games in the copy that the leader still has."""
     held = sizes_in(manifest)
     if not manifest.is_current or not any(path.startswith(GAMES) for path in held):
-        return
+        return {}
     receipts = load_current(host, rule, LATEST, set(held))
-    games = {
+    return {
         one.path: held[one.path]
         for one in source.list_files(rule).entries
         if one.path in held and still_on_leader(manifest, one, receipts.get(one.path))
     }
-    room = space_below_cap(store.folder) + bytes_freed(one.file for one in spares(store))
-    kept = sum(group[0].size for group in purgeable(Trash(store).files))
-    missing = room_needed(entries, held, room + sum(games.values()) + kept) - room
-    while missing > 0 and games:
-        sufficient = [path for path in games if games[path] >= missing]
+
+
+def drop_games(
+    store: Store, manifest: Manifest, games: dict[str, int], needed: int, why: str
+) -> None:
+    """Frees these bytes. The games then count as missing, and not as deleted by the leader."""
+    while needed > 0 and games:
+        sufficient = [path for path in games if games[path] >= needed]
         path = min(sufficient, key=games.__getitem__, default=max(games, key=games.__getitem__))
-        missing -= games.pop(path)
-        drop(store, manifest, path)
-
-
-def drop(store: Store, manifest: Manifest, path: str) -> None:
-    """Removes games from the copy as missing, and not as deleted by the leader."""
-    del manifest.files[path]
-    coverage = manifest.coverage.setdefault("games", {"at": None, "bytes": 0, "missing": {}})
-    coverage["missing"][path] = f"{path}: {NO_ROOM}"
-    manifest.save()
-    remove(os.path.join(store.latest, path))
-    log(f"{path} is no longer kept: {NO_ROOM}")
+        needed -= games.pop(path)
+        del manifest.files[path]
+        coverage = manifest.coverage.setdefault("games", {"at": None, "bytes": 0, "missing": {}})
+        coverage["missing"][path] = f"{path}: {why}"
+        manifest.save()
+        remove(os.path.join(store.latest, path))
+        log(f"{path} is no longer kept: {why}")

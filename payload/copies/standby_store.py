@@ -18,11 +18,12 @@ import time
 from typing import Iterator, NamedTuple, cast
 
 from agent.facts.copy_records import StoreRecord
-from copies.copy_landing import is_database, open_database
+from copies.copy_landing import is_database
 from copies.copy_receipts import stamp_of
 from copies.copy_rules import CopyError
 from forwarder import atomic
 from forwarder.transfers import data_marks
+from forwarder.transfers.rating_counts import open_database, ratings_in
 from forwarder.transfers.transfer_listing import COMPANIONS
 
 STORE = "data/standby"
@@ -41,22 +42,19 @@ class Database(NamedTuple):
 
 
 def count_ratings(path: str, is_snapshot: bool = True) -> int:
-    """Counts the rows of tables such as `elo_ratings`. Raises CopyError for a damaged database."""
+    """Checks a database, and counts its ratings. Raises CopyError for a damaged database."""
     import sqlite3
 
     if not is_database(path):
         raise CopyError("damaged", "it is no SQLite database")
     # `immutable` keeps SQLite from creating WAL files beside the snapshot.
     mode = "immutable=1" if is_snapshot else "mode=ro"
-    tables = "SELECT name FROM sqlite_master WHERE type = 'table' AND name LIKE '%ratings'"
     try:
         with open_database(path, mode) as database:
             verdict = database.execute("PRAGMA quick_check(1)").fetchone()[0]
             if verdict != "ok":
                 raise CopyError("damaged", f"it is damaged: {verdict}")
-            names = [name.replace('"', '""') for (name,) in database.execute(tables).fetchall()]
-            queries = [f'SELECT count(*) FROM "{name}"' for name in names]
-            return sum(int(database.execute(query).fetchone()[0]) for query in queries)
+            return ratings_in(database)
     except sqlite3.Error as error:
         raise CopyError("damaged", f"it is damaged: {error}") from error
 
@@ -224,6 +222,12 @@ class Store:
         unpinned = [one for one in self._names() if not self._is_pinned(one)]
         for old in set(outdated(unpinned, keep)) - {name}:
             shutil.rmtree(os.path.join(self.generations, old))
+
+    def remove_generations(self) -> None:
+        """Removes all generations but the pinned ones."""
+        for name in self._names():
+            if not self._is_pinned(name):
+                shutil.rmtree(os.path.join(self.generations, name))
 
     def has_hard_links(self) -> bool:
         """Tests whether the store's file system supports hard links."""

@@ -29,7 +29,7 @@ def standby(backup: dict[str, Any]) -> list[tuple[str, dict[str, str], Any]]:
     `behind` describes files whose replication is overdue.
     """
     age, error = backup["ageSeconds"], backup["error"]
-    is_stale = age is None or age > backup["maxAgeSeconds"]
+    is_stale = not backup.get("isFirst") if age is None else age > backup["maxAgeSeconds"]
     samples: list[tuple[str, dict[str, str], Any]] = [("p2p_standby_copy_stale", {}, is_stale)]
     if age is not None:
         samples.append(("p2p_standby_copy_age_seconds", {}, age))

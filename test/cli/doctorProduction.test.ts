@@ -62,6 +62,11 @@ it("misses nothing in a complete stack, also with a relay in place of the tunnel
   expect(lacks({ ...COMPLETE, cloudflare: undefined, relay: "open" })).toEqual([]);
 });
 
+it("takes a standby that a run has chosen", () => {
+  const outputs = { repair: { confirmed: {} }, standby: { host: "h2" } };
+  expect(lacks({ ...COMPLETE, standby: undefined }, { outputs })).toEqual([]);
+});
+
 it("lists everything for a bare stack, with commands that exist", () => {
   const found = lacks({}, { backend: "file://~" });
   expect(found.map(({ name }) => name).join(" ")).toBe(
@@ -82,8 +87,9 @@ it.each([
     /cuts off c1 from the leader h1 -> .*p2p:relay open/,
   ],
   [{ requirements: ["torch-geometric"] }, {}, /nothing installs it on h1/],
-  [{ standby: undefined }, {}, /no copy -> .*p2p:standby.host h2 --stack prod/],
-  [{ standby: "h1" }, {}, /h1 leads.* -> name h2/],
+  [{ standby: undefined }, {}, /no copy -> npx fleet up --stack prod/],
+  [{ standby: "false" }, {}, /no copy -> pulumi config rm p2p:standby --stack prod && /],
+  [{ standby: "h1" }, {}, /no copy -> npx fleet up/],
   [{ watchdogUrl: undefined }, {}, /--secret p2p:watchdogUrl/],
   [{}, { outputs: {} }, /no up on all hosts is confirmed/],
   [{}, { passMinutes: null }, /no pass .* -> .*--print-units/],

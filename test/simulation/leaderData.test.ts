@@ -89,7 +89,7 @@ it("fetches nothing from a retired leader, and says so in the plan", async () =>
   // Two voters have no vote to spare.
   const anyway = { P2P_ALLOW_QUORUM_LOSS: "true" };
   const { said } = await stack.preview(anyway);
-  expect(said).toMatch(/h1 has left the fleet, so ratings.* stay behind/);
+  expect(said).toMatch(/h1 has left the fleet, so h2 gets only what it has: its copy of h1/);
   await stack.up(anyway);
   expect([fetches, flagged()]).toEqual([[], ["h2"]]);
 });

@@ -7,7 +7,7 @@ import {
   describeBehind,
   describeCopy,
   describeDeletion,
-  isFresh,
+  isStale,
   diskSpaceRemarks,
 } from "../../../components/features/copies/standbyCopy";
 import { judgeServices, type ServiceStatus } from "../../../components/features/services/status";
@@ -78,7 +78,7 @@ export function hostRound(facts: Facts): HostRound {
 }
 
 export function standbyRound(copy: StandbyCopy | undefined): Pick<HostRound, "standby"> {
-  return copy ? { standby: { ...copy, isStale: !isFresh(copy, copy.source ?? "") } } : {};
+  return copy ? { standby: { ...copy, isStale: isStale(copy) } } : {};
 }
 
 export function judgeRound(

@@ -12,14 +12,14 @@ import { exportState } from "./state";
 const DEADLINE_MILLISECONDS = 60_000;
 
 /**
- * Returns the stack's failover. A stack with a standby is asked even without `p2p:failover`, which may have been turned
+ * Returns the stack's failover. A stack with a named standby is asked even without `p2p:failover`, which may have been turned
  * off since. Without an answer the command goes on.
  */
 export function rememberedFailover(
   stack: string,
   { failover, shard, standby }: Pick<FleetSettings, "failover" | "shard" | "standby">,
 ): Failover | undefined {
-  if (failover === null && standby === null) return undefined;
+  if (failover === null && !standby?.host) return undefined;
   try {
     const withVoters = shard?.voters ? siblingOf(stack, shard.voters) : stack;
     const outputs = chooseFleet(exportState(withVoters, DEADLINE_MILLISECONDS));

@@ -52,7 +52,7 @@ export interface StackContext {
   readonly stack: string | undefined;
   /** Path of the inventory; `-` is standard input. */
   readonly file: string;
-  /** With a standby, the first use reads the stack's state. */
+  /** With failover or a named standby, the first use reads the stack's state. */
   readonly planOptions: PlanOptions;
   /** Without a stack, these are the defaults. */
   readonly settings: FleetSettings;

@@ -11,31 +11,36 @@ import { refuseEarlyMove } from "./resources/earlyMove";
 import { leaderDataNotices, restoreNotices } from "./resources/leaderData";
 import { withPrefetch } from "./resources/prefetch";
 import { copyRuleNotices } from "./ruleNotices";
-import { standbyRules, successorRules } from "./standbyRules";
+import { standbyChoiceOf, standbyFeature } from "./standby/feature";
+import { dataRulesOf } from "./standbyRules";
 import { uncoveredStorage } from "./uncovered";
 
-export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
+export const copiesFeature: Feature = (start, before = []): Promise<FeatureRun> => {
   const { config, plan, previous } = start;
   const warnings =
     config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
   const notices = warnings.map((reason): Notice => ({ light: "green", reason }));
-  if (config.state === "present")
-    notices.push(...uncoveredStorage(start.text, start.shardPlan, config));
+  const choice = standbyChoiceOf(before);
   const finish = async (end: RunEnd): Promise<void> => {
+    const { standby } = choice;
+    if (config.state === "present")
+      notices.push(...uncoveredStorage(start.text, start.shardPlan, { ...config, standby }));
     const ofCopies = await copyRuleNotices(end, start);
-    notices.push(...leaderDataNotices(end, start), ...ofCopies, ...restoreNotices(end));
+    notices.push(...leaderDataNotices(end, start, standby), ...ofCopies, ...restoreNotices(end));
   };
   if (!carriesTransfers(config)) return Promise.resolve({ finish, notices: () => notices });
   const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);
-  const standby = config.standby ? standbyRules(config.standby, former) : undefined;
-  // A failover must not wait for more than the standby keeps.
-  const ofLeader = plan.failover && standby ? standby : successorRules(config.standby, former);
   return Promise.resolve({
     staged: new Map([[sha256(copierProgram()), copierProgram()]]),
     // A host outside the plan is the guests' placeholder host. It gets no copier, because guests may use no transfers.
     part: (host) =>
       plan.hosts.has(host.name)
-        ? copiesPart(host, config.copies, host.coordinator ? ofLeader : standby)
+        ? copiesPart(
+            host,
+            config.copies,
+            dataRulesOf(host.name, choice.standby, former, config, plan),
+            choice.state.former?.includes(host.name),
+          )
         : undefined,
     register(tasks) {
       refuseEarlyMove(tasks, start);
@@ -46,3 +51,4 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
     outputs: () => Promise.resolve({ copies: Object.keys(config.copies).sort() }),
   });
 };
+copiesFeature.needs = [standbyFeature];

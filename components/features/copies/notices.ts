@@ -19,7 +19,7 @@ import {
   describeBehind,
   describeCopy,
   describeDeletion,
-  isFresh,
+  isStale,
   findCopy,
   diskSpaceRemarks,
 } from "./standbyCopy";
@@ -60,7 +60,6 @@ export function dataNotices(
   if (standby === undefined || !copy) return [];
   const isFirstUnderWay =
     copy.source === null && copy.error === null && facts.get(standby)?.transfers.copies?.running;
-  const isStale = !isFresh(copy, copy.source ?? "") && !isFirstUnderWay;
   const deletion = describeDeletion(copy);
   const fault = (entry: Condition, text: string | undefined): Notice[] =>
     text === undefined
@@ -69,7 +68,9 @@ export function dataNotices(
   const faults = [
     ...fault(
       STANDBY_STALE,
-      isStale ? `is not ready for a failover or a restore: ${describeCopy(copy)}` : undefined,
+      isStale(copy) && !isFirstUnderWay
+        ? `is not ready for a failover or a restore: ${describeCopy(copy)}`
+        : undefined,
     ),
     ...fault(STANDBY_BEHIND, describeBehind(copy)),
     ...fault(LARGE_DELETION, deletion && `${deletion}; ${DELETION_REMEDY}`),

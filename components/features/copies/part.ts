@@ -72,19 +72,24 @@ export function renderRules(
   return `${JSON.stringify({ rules: own, ...(needsStandbyRules ? { standby } : {}) }, null, 2)}\n`;
 }
 
-/** Every host has the program, because any may be a source. The service reloads its rules by itself. */
+/**
+ * Every host has the program, because any may be a source. The service reloads its rules by itself.
+ * @param wasStandby a former chosen standby needs the service even without rules, to clear its copy
+ */
 export function copiesPart(
   host: DeployHostPlan,
   rules: CopyRules,
   standby?: StandbyRules,
+  wasStandby = false,
 ): HostPart {
   const text = renderRules(host, rules, standby);
   const copier = staged(COPIER, copierProgram());
   // A run removes no file, so a former receiver gets an empty one.
-  if (text === null) return { ...EMPTY_PART, files: [copier, plain(RULES, NO_RULES, "root")] };
+  const files = [copier, plain(RULES, text ?? NO_RULES, "root")];
+  if (text === null && !wasStandby) return { ...EMPTY_PART, files };
   return {
     ...EMPTY_PART,
-    files: [copier, plain(RULES, text, "root")],
+    files,
     services: [
       {
         name: "copier",

@@ -21,6 +21,14 @@ import { parseOutput } from "../../shared/untrusted";
 export const standbyCopyOf = (facts: Facts | undefined): StandbyCopy | undefined =>
   facts?.transfers.copies?.standby;
 
+/** A standby that has become the leader reports a copy until the next run, but keeps none. */
+export const keepsCopy = (copy: StandbyCopy | undefined): boolean =>
+  copy !== undefined && !copy.leads;
+
+/** Tells whether the copy is too old, or missing although it has had time to arrive. */
+export const isStale = (copy: StandbyCopy): boolean =>
+  !copy.isFirst && !isFresh(copy, copy.source ?? "");
+
 /** Returns the copy's status from the standby's probe, or else from its latest report to a voter. */
 export function findCopy(
   standby: string,
@@ -66,10 +74,13 @@ export function describeBehind({ behind }: StandbyCopy): string | undefined {
 }
 
 /** Returns a text such as `its copy of hub-a's data is 40 s old`, with the error if the last sync failed. */
-export function describeCopy({ source, ageSeconds, error }: StandbyCopy): string {
+export function describeCopy({ source, ageSeconds, error, isFirst }: StandbyCopy): string {
+  const none = isFirst
+    ? "its first copy is under way"
+    : "it has no complete copy of the leader's data";
   const state =
     source === null || ageSeconds === null
-      ? "it has no complete copy of the leader's data"
+      ? none
       : `its copy of ${source}'s data is ${describeAge(ageSeconds)} old`;
   return error === null ? state : `${state}: ${error}`;
 }

@@ -5,19 +5,23 @@
  * Rules: components/features/copies/README.md
  */
 
-import { type StandbySettings, WITHOUT_STANDBY } from "../../fleet/settings/features/standby";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import {
+  type Standby,
+  type StandbySettings,
+  WITHOUT_STANDBY,
+} from "../../fleet/settings/features/standby";
+import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { STANDBY_FILES } from "../../ringrift/copies";
 
 const EXCLUDE = [...STANDBY_FILES.exclude, "data/standby/**"];
 const ANY_SIZE = 2 ** 40;
 
-type Settings = StandbySettings | typeof WITHOUT_STANDBY;
-
 /**
  * Returns what payload/copies/copy_rules.py parses. The `_` in the names prevents a clash with `p2p:copies`.
  * @param former the leaders before the last move
  */
-export function standbyRules(settings: Settings, former: readonly string[]) {
+export function standbyRules(settings: StandbySettings, former: readonly string[]) {
   const { host, interval, maxDatabase, generations, maxAge, keepDays } = settings;
   const lasting = [...STANDBY_FILES.lasting, ...settings.databases];
   const databases = [...lasting, ...STANDBY_FILES.working];
@@ -54,4 +58,35 @@ export function successorRules(
   );
 }
 
-export type StandbyRules = ReturnType<typeof standbyRules>;
+/** Returns the rules of the leader or the standby, and undefined for any other host. */
+export function dataRulesOf(
+  name: string,
+  standby: Standby | null,
+  former: readonly string[],
+  config: Pick<FleetSettings, "standby" | "failover">,
+  plan: Pick<FleetPlan, "coordinator" | "failover">,
+): StandbyRules | undefined {
+  const [leads, isStandby] = [name === plan.coordinator, name === standby?.host];
+  if (!leads && !isStandby) return undefined;
+  // The leader's rules do not name a chosen standby, or each change would outdate the folder of a Mac.
+  const host = standby && (isStandby || !standby.isChosen) ? standby.host : null;
+  const settings = config.standby && { ...config.standby, host };
+  // A failover must not wait for more than the standby keeps.
+  const rules =
+    settings && (!leads || plan.failover)
+      ? standbyRules(settings, former)
+      : successorRules(settings, former);
+  if (!standby?.isChosen) return rules;
+  return {
+    ...rules,
+    ...(isStandby && { isChosen: true }),
+    ...(leads && config.failover && { hasFailover: true }),
+  };
+}
+
+export type StandbyRules = ReturnType<typeof standbyRules> & {
+  /** This host is the standby by a run's choice, so it keeps games only where they cost it no jobs. */
+  readonly isChosen?: true;
+  /** A chosen standby may replace this leader without a person. */
+  readonly hasFailover?: true;
+};

@@ -23,7 +23,7 @@ export type RepairOutcome = "none" | "started" | "failed" | "waiting";
 
 export interface FailoverSituation {
   readonly plan: FleetPlan;
-  /** `p2p:standby`. */
+  /** The named or the chosen standby. */
   readonly standby: string | undefined;
   readonly afterSeconds: number;
   /** undefined for a host that could not be probed. */
@@ -75,7 +75,7 @@ export function decideFailover(situation: FailoverSituation): FailoverDecision {
 }
 
 const STOPPED = "its daemon is only stopped";
-const NO_STANDBY = "p2p:standby names no host";
+const NO_STANDBY = "the fleet has no standby";
 
 /** Why this fleet cannot fail over, whatever happens to its leader; undefined if it can. */
 export function whyNoFailover(plan: FleetPlan, standby: string | undefined): string | undefined {

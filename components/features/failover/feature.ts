@@ -22,6 +22,7 @@ import { isSeenAlive } from "../../fleet/voters/quorum";
 import { trustedFactsAmong } from "../../fleet/voters/trustedFacts";
 import { type Facts } from "../../host/facts";
 import { withoutGpuCheck } from "../../host/probe/types";
+import { standbyChoiceOf, standbyFeature } from "../copies/standby/feature";
 import {
   type FailoverDecision,
   decideFailover,
@@ -51,27 +52,30 @@ const NO_FAILOVER = condition({
   }),
 });
 
-export const failoverFeature: Feature = (start) => {
+export const failoverFeature: Feature = (start, before = []) => {
   const { config, plan } = start;
   // Of several stacks, the one with the voters decides.
   if (config.state !== "present" || config.fromVoters) return Promise.resolve({});
+  const standby = () => standbyChoiceOf(before).standby?.host;
   let failover = plan.failover;
   let decision: FailoverDecision = { kind: "none" };
   return Promise.resolve({
     register: (tasks) => Promise.resolve(plan.failover ? withCutOff(tasks, start) : tasks),
     finish: async (end) => {
       if (!config.failover || !isUnattended()) return;
-      decision = await decide(start, end, failoverSeconds(config.failover));
+      decision = await decide(start, end, standby(), failoverSeconds(config.failover));
       if (decision.kind !== "promote") return;
       if (pulumi.runtime.isDryRun()) return noteOwnWork();
       const at = new Date().toISOString().replace(/\.\d+Z$/, "Z");
       failover = { from: decision.from, to: decision.to, at };
     },
     notices: () =>
-      [...decisionNotices(decision), ...settingNotices(start, failover)].map((notice) => ({
-        ...notice,
-        isNews: true,
-      })),
+      [...decisionNotices(decision), ...settingNotices(start, failover, standby())].map(
+        (notice) => ({
+          ...notice,
+          isNews: true,
+        }),
+      ),
     // If an earlier run has recorded the failover, the plan has it, and `leader` names the new leader already. One that
     // this run has just decided is not in the plan, so its leader and its new term are assigned here.
     outputs: (_, { leader }) =>
@@ -84,6 +88,7 @@ export const failoverFeature: Feature = (start) => {
       ),
   });
 };
+failoverFeature.needs = [standbyFeature];
 
 /** Marks an old leader that no voter hears. Otherwise nobody would lead while the run waits in vain for its vote. */
 function withCutOff(tasks: readonly Task[], { shardPlan }: RunStart): readonly Task[] {
@@ -99,12 +104,13 @@ function withCutOff(tasks: readonly Task[], { shardPlan }: RunStart): readonly T
 async function decide(
   start: RunStart,
   end: RunEnd,
+  standby: string | undefined,
   afterSeconds: number,
 ): Promise<FailoverDecision> {
   const decideFrom = (facts: (host: string) => Facts | undefined): FailoverDecision =>
     decideFailover({
       plan: start.plan,
-      standby: start.config.standby?.host,
+      standby,
       afterSeconds,
       facts,
       outcome: (host) => repairOutcomeOf(host, end),
@@ -157,11 +163,15 @@ function overruledNotice(failover: Failover): Notice {
   };
 }
 
-function settingNotices({ config, plan }: RunStart, failover: Failover | undefined): Notice[] {
+function settingNotices(
+  { config, plan }: RunStart,
+  failover: Failover | undefined,
+  standby: string | undefined,
+): Notice[] {
   if (failover) return [overruledNotice(failover)];
   if (!config.failover) return [];
   const why = config.repair
-    ? whyNoFailover(plan, config.standby?.host)
+    ? whyNoFailover(plan, standby)
     : "it is a step of fleet repair, which needs p2p:repair";
   return why === undefined
     ? []

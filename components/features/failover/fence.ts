@@ -26,7 +26,7 @@ export function fenceOf(
   { failover, repair, standby }: Pick<FleetSettings, "failover" | "repair" | "standby">,
   plan: FleetPlan,
 ): Fence | undefined {
-  if (!failover?.fence || !repair || !standby) return undefined;
+  if (!failover?.fence || !repair || !standby?.host) return undefined;
   if (whyNoFailover(plan, standby.host) !== undefined) return undefined;
   const after = failoverSeconds(failover);
   return {

@@ -2,6 +2,7 @@
 
 import { type Feature } from "../../fleet/run/hooks";
 import { rememberLeft } from "../../fleet/state/nodes/numbers";
+import { standbyChoiceOf, standbyFeature } from "../copies/standby/feature";
 import { identityOf, identityFeature } from "../identity/feature";
 import { guestsHead } from "../rentals/guestList";
 import { planGuests } from "../rentals/resources/guests";
@@ -15,6 +16,7 @@ export const pathsFeature: Feature = async (start, before = []) => {
   const paths = openPaths(config, plan, inventory, previous, now, {
     identity,
     guests,
+    standby: () => standbyChoiceOf(before).standby,
     missingUrls: () => missingUrlsOf(before),
   });
   return {
@@ -25,4 +27,4 @@ export const pathsFeature: Feature = async (start, before = []) => {
     outputs: () => Promise.resolve({ leftNumbers: rememberLeft(plan, previous, now) }),
   };
 };
-pathsFeature.needs = [tunnelsFeature, identityFeature];
+pathsFeature.needs = [tunnelsFeature, identityFeature, standbyFeature];

@@ -6,6 +6,7 @@ import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type FleetConfig } from "../../fleet/run/fleetConfig";
 import { type PreviousRun } from "../../fleet/run/previousRun";
 import { brokerOf } from "../../fleet/settings/features/relay";
+import { type Standby } from "../../fleet/settings/features/standby";
 import { assignLeader } from "../../fleet/state/leader";
 import { formatNodes, listNodes, withoutUrls } from "../../fleet/state/nodes/list";
 import { reusedNumbers } from "../../fleet/state/nodes/numbers";
@@ -35,6 +36,8 @@ export interface Admission {
   readonly guests?: object | undefined;
   /** Returns the tunnels' URLs that the list leaves out, because they do not exist. */
   readonly missingUrls?: () => readonly string[];
+  /** Returns the standby, which the leader's fence names. It may change after the probe. */
+  readonly standby?: () => Standby | null;
 }
 
 /** Ends the program without a stack trace. */
@@ -51,7 +54,7 @@ export function openPaths(
   { fleet }: Pick<Inventory, "fleet">,
   previous: Pick<PreviousRun, "numbers" | "leftNumbers" | "leader">,
   now: string,
-  { identity, guests, missingUrls = () => [] }: Admission = {},
+  { identity, guests, missingUrls = () => [], standby = () => null }: Admission = {},
 ): FleetPaths {
   const { paths: settings } = config;
   if (!settings || !identity) return { part: () => undefined, staged: new Map() };
@@ -65,9 +68,9 @@ export function openPaths(
     statesMethods: fleet?.statesMethods,
   };
   const { term } = assignLeader(plan.coordinator, previous.leader);
-  const planned = listNodes(plan, known, term, fenceOf(config, plan));
   const staged = new Map<string, string>();
   const render = () => {
+    const planned = listNodes(plan, known, term, fenceOf({ ...config, standby: standby() }, plan));
     const routes = withoutUrls(planned, missingUrls());
     const list = identity.complete({ ...routes, head: { ...routes.head, guests } });
     const texts = { nodes: formatNodes(list, false), learning: formatNodes(list, true) };

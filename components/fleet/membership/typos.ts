@@ -20,6 +20,7 @@ import { wasDeployed } from "../run/dropped";
 import { holdTask } from "../run/holdTask";
 import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
+import { namedStandby } from "../settings/features/standby";
 import { ENCRYPTED, type LastInputs } from "../state/inputs";
 import { readState } from "../state/read";
 
@@ -155,7 +156,10 @@ function hostPatternsIn(settings: PlainMapping): Map<string, string[]> {
       );
   return new Map([
     ...paths.map((path) => [path.join("."), patternsOf(valueAt(settings, path))] as const),
-    ["standby", patternsOf(valueAt(settings, ["standby", "host"]) ?? settings["standby"])],
+    [
+      "standby",
+      patternsOf(valueAt(settings, ["standby", "host"]) ?? namedStandby(settings["standby"])),
+    ],
     ["firewall.hosts", Object.keys(mappingAt(settings, ["firewall", "hosts"]))],
   ]);
 }

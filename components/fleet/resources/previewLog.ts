@@ -71,7 +71,7 @@ export function warn(text: string, about: { host?: string; row?: pulumi.Resource
 /** Announces a change that no host's drift shows, such as one at an API. A preview has it in the plan, and `up` logs it. */
 export function announce(
   text: string,
-  section: "outside" | "irreversible" = "outside",
+  section: "outside" | "irreversible" | "members" = "outside",
   hosts: readonly string[] = [],
   precaution?: string,
 ): void {

@@ -12,6 +12,7 @@ import { type NetworkState } from "../state/network";
 import { type KnownNumbers } from "../state/nodes/numbers";
 import { type PlainOutputs } from "../state/outputs";
 import { readState } from "../state/read";
+import { type StandbyState } from "../state/standby";
 import { type TailnetState } from "../state/tailnet";
 import { type TunnelState } from "../state/tunnels";
 import { type VerdictsState } from "../state/verdicts";
@@ -28,6 +29,8 @@ export type StateFormat = 1 | 2;
 export interface FleetState extends KnownNumbers {
   /** This is undefined until the stack has had a leader. */
   readonly leader?: LeaderState;
+  /** This is undefined until a run has chosen a standby. */
+  readonly standby?: StandbyState;
   /** The voters that were applied last; undefined before the first run. */
   readonly voters?: readonly string[];
   /** This is undefined if the last run gave no certificates. */
@@ -114,12 +117,12 @@ function lastVoterOutputs(stored: Partial<PlainOutputs>): VoterOutputs | undefin
   return { voters, quorum, peers, seeds, nodeConf, entry: p2pDiscovery.entry };
 }
 
-/** Reads the node numbers, the leader, the voters and the identities from the outputs of a stack's last run. */
+/** Reads the node numbers, the leader, its standby, the voters and the identities from the outputs of a stack's last run. */
 export const knownNumbers = (outputs: Outputs): FleetState => fleetState(readState(outputs));
 
 function fleetState(stored: Partial<PlainOutputs>): FleetState {
-  const { voters, identity, leader, leftNumbers = [] } = stored;
+  const { voters, identity, leader, standby, leftNumbers = [] } = stored;
   const nodes = Object.entries(stored.p2pDiscovery?.nodes ?? {});
   const numbers = Object.fromEntries(nodes.map(([host, { number }]) => [host, number]));
-  return { numbers, voters, identity, leftNumbers, leader };
+  return { numbers, voters, identity, leftNumbers, leader, standby };
 }

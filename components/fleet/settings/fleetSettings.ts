@@ -174,7 +174,7 @@ function missingSecrets(values: FleetSettings, has: (secret: SecretName) => bool
       ? ["p2p:relay: needs the path forwarders; set p2p:paths.enabled to true"]
       : []),
     ...missingForRelay(values.relay, has),
-    ...(values.standby && !carriesTransfers(values)
+    ...(values.standby?.host && !carriesTransfers(values)
       ? [`p2p:standby: needs transfers: ${stepsToTransfers(values)}`]
       : []),
     ...(values.selfProvisioning && !values.paths

@@ -27,7 +27,10 @@ export function strayNames(
   plan: FleetPlan,
 ): StrayNames {
   const useless = uselessPatterns(limit, [...plan.hosts.keys()]);
-  const unfit = standby ? whyNoStandby(standby.host, plan) : undefined;
+  // While the named standby leads, a run chooses another one.
+  const named = standby?.host ?? plan.coordinator;
+  const unfit =
+    named === null || named === plan.coordinator ? undefined : whyNoStandby(named, plan);
   return {
     mistakes: [
       ...useless.map((pattern) => `p2p:limit: ${JSON.stringify(pattern)} matches no host`),

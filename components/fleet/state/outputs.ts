@@ -14,6 +14,7 @@ import { leaderState } from "./leader";
 import { networkState } from "./network";
 import { recap } from "./recap";
 import { repairState } from "./repair";
+import { standbyState } from "./standby";
 import { tailnetState } from "./tailnet";
 import { tunnelState } from "./tunnels";
 import { verdictsState } from "./verdicts";
@@ -67,6 +68,7 @@ const ALWAYS = {
 const OPTIONAL = {
   fleetId: output("The value of `p2p:fleetId`.", text, "planned", "printed"),
   leader: output("The leader and its term. Only the stack with the voters has it.", leaderState),
+  standby: output("The standby that a run has chosen.", standbyState, "expendable"),
   identity: output("The list of nodes and its serial number.", identityState),
   tailnet: output("The fleet's auth keys, policy and devices.", tailnetState),
   tunnels: output("The fleet's objects at Cloudflare.", tunnelState),

@@ -258,6 +258,8 @@ export const factsSchema = z.object({
   /** Counts the files in the doubled folder `<ai-service>/ai-service`. It is null if that links to the true folders. */
   doubled: z.object({ files: count }).nullable().default(null),
   transfers: transfersFact,
+  /** Has the bytes for each list of the request's `sizeOf`. */
+  sizes: list(count, 2).optional(),
   history: historyFact,
   newErrors: newErrorsFact,
   /** The inventory's keys for which the daemon has an old value. It is null without a record of what it has read. */

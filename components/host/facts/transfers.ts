@@ -68,6 +68,10 @@ export const standbyCopy = z.object({
   /** Why the latest sync was not complete; null if it was. */
   error: text(400).nullable(),
   generations: count,
+  /** A chosen standby is still making its first copy. */
+  isFirst: z.literal(true).optional(),
+  /** The host has become the leader, and so copies nothing. */
+  leads: z.literal(true).optional(),
   /** The coverage of each category. It is left out until a copier of 0.7.0 or later has confirmed a sync. */
   parts: list(categoryCoverage, 5).optional(),
   /** The team's limit for jobs in percent, if the disk is over it only because of the copy. */

@@ -40,6 +40,9 @@ class StoreRecord(TypedDict, total=False):
     restoredTerm: int
     # The disk usage limit (in %) that the replica exceeds. Above it, the daemon assigns no jobs.
     passedLimit: int | None
+    # A standby's own sync has written the store, as opposed to a move: "named" or "chosen".
+    role: str
+    keepDays: int
 
 
 class Coverage(TypedDict):

@@ -29,7 +29,7 @@ MAX_BYTES, MAX_LIST_BYTES = 1 << 20, 32 << 20
 SHOWN_PATHS, SHOWN_PURGED = 3, 20
 # The copier counts as stopped if its status, written at least every 15 s, is older than this.
 MAX_STATUS_AGE_SECONDS = 60
-STANDBY_IS_LEADER = "it leads now, so no host keeps a copy; name another voter in p2p:standby"
+STANDBY_IS_LEADER = "it leads now, so no host keeps a copy until the next up chooses another voter"
 
 
 def fact(folder: str = COPIER_FOLDER) -> dict[str, Any] | None:
@@ -105,8 +105,12 @@ def standby(folder: str, now: float) -> dict[str, object] | None:
     except (OSError, ValueError, KeyError, TypeError, AttributeError):
         pass
     if _is_leader(folder, settings["host"]):
-        copy["error"] = STANDBY_IS_LEADER
+        copy.update(error=STANDBY_IS_LEADER, leads=True)
     else:
+        if settings.get("isChosen") and copy["source"] is None:
+            # Its first attempts may fail because the same run is still starting the leader.
+            is_new = now - os.path.getmtime(folder + "/copies.json") < settings["maxAge"]
+            copy.update({"isFirst": True} if is_new or copy["error"] is None else {})
         copy.update({**_trash_summary(store, now), **_overdue_summary(folder, now)})
         copy.update(_coverage(store, bool(settings.get("games"))) if copy["source"] else {})
     return {**copy, "maxAgeSeconds": settings["maxAge"]}

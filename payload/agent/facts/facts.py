@@ -282,6 +282,9 @@ def collect(request, modules, packed):
         guarded(facts, "prepared", prepared.fact)
     guarded(facts, "doubled", lambda: doubled.fact(request["aiServicePath"]))
     guarded(facts, "transfers", lambda: transfers.fact(request.get("transfers")))
+    if "sizeOf" in request:
+        from agent.facts import data_sizes
+        guarded(facts, "sizes", lambda: data_sizes.fact(request["aiServicePath"], **request["sizeOf"]))
     guarded(facts, "proxy", lambda: proxy_services.fact(request))
     guarded(facts, "limitsConnections", lambda: os.path.isdir(RECENT_TABLES) and bool(os.listdir(RECENT_TABLES)))
     guarded(facts, "installation", lambda: installation.fact(request["aiServicePath"]))

@@ -80,8 +80,10 @@ def move_rules(state: str) -> dict[str, object] | None:
 
 
 def has_standby(state: str) -> bool:
-    """Tells whether `p2p:standby` is configured, and the file transfers that it needs are on."""
-    return (move_rules(state) or {}).get("host") is not None
+    """Tells whether transfers are on, and a standby is named, or is chosen and may take over."""
+    rules = move_rules(state) or {}
+    is_named = rules.get("host") is not None and not rules.get("isChosen")
+    return is_named or rules.get("hasFailover") is True
 
 
 def has_data(state: str, node: str) -> bool:
@@ -89,6 +91,14 @@ def has_data(state: str, node: str) -> bool:
     record = leader_record.load(state)
     is_new = record is not None and record.leader.node == node and led(state) < record.leader.term
     return not (is_new and move_rules(state) is not None)
+
+
+def leads_with_data(state: str, node: str) -> bool:
+    """Until its restore has ended, a new leader has older files than its workers."""
+    record = leader_record.load(state)
+    return bool(record and record.confirmed and record.leader.node == node) and has_data(
+        state, node
+    )
 
 
 def tenure_of(state: str, node: str) -> Tenure:

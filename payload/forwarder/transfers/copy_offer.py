@@ -10,7 +10,9 @@ import os
 import threading
 import time
 
-from forwarder.leader import leader_record, tenure
+from forwarder.config.identity_settings import VOTER
+from forwarder.leader import tenure
+from forwarder.transfers import rating_counts
 from forwarder.transfers.data_marks import Marks, parse_ids, read
 from forwarder.transfers.rsync_command import Access, Denied
 from forwarder.transfers.transfer_listing import MAX_PATH, Patterns, listing, parse_request
@@ -24,6 +26,21 @@ def standby_of(folder: str) -> str | None:
     return read(os.path.join(folder, "copies.json")).get("standby", {}).get("host")
 
 
+def voters_of(folder: str) -> list[str]:
+    nodes = read(os.path.join(folder, "nodes.json")).get("nodes", {})
+    return [name for name, entry in nodes.items() if entry.get("role") == VOTER]
+
+
+def is_from_standby(report: object, asker: str, node: str, folder: str) -> bool:
+    """The leader's rules do not name a chosen standby, so it takes a voter's word for that."""
+    named = standby_of(folder)
+    if named not in (None, node):
+        return report is not None and asker == named
+    return (
+        isinstance(report, dict) and report.get("isStandby") is True and asker in voters_of(folder)
+    )
+
+
 class Offer:
     """Answers requests for lists of files. Its methods block, so they run in threads."""
 
@@ -35,20 +52,19 @@ class Offer:
         """Returns the listing, with the state of this node's leadership and data. Raises Denied."""
         # The standby's request includes a report on its backup. `asker` is the requesting node.
         report = parse_request(body).get("standby")
-        record = leader_record.load(state)
-        is_confirmed_leader = bool(record and record.confirmed and record.leader.node == node)
-        # Until its restore has ended, a new leader has older files than its workers.
-        leads = is_confirmed_leader and tenure.has_data(state, node)
-        is_standby = report is not None and asker == standby_of(os.path.dirname(state))
+        leads, folder = tenure.leads_with_data(state, node), os.path.dirname(state)
+        is_standby = is_from_standby(report, asker, node, folder)
         with self._lock:
             marks = Marks(state, access.service, node)
             marks.refresh(leads)
+            if leads:
+                rating_counts.watch(marks, access, folder)
             is_accepted = is_standby and marks.hear_standby(*parse_report(report))
             # A rising sequence number lets the receiver tell which of two listings is newer.
             self._last_order = order = max(self._last_order + 1, time.time_ns() // 1000)
         status = tenure.tenure_of(state, node)._replace(led=marks.term)
-        # Report only missing markers to the standby, which checks the ratings databases itself.
-        loss = marks.missing_marker() if is_standby else marks.loss()
+        # The standby must not hear its own report again, or the loss would never end.
+        loss = marks.own_loss() if is_standby else marks.loss()
         extra: dict[str, object] = {"order": order, "isAccepted": is_accepted, "ids": marks.ids}
         if report is not None:
             extra["inherited"] = marks.inherited

@@ -25,8 +25,9 @@ if TYPE_CHECKING:
 
 MARKERS = ("data/.p2p-marker", "models/.p2p-marker")
 # This state file exists once markers are expected. It has "led" (the term), "ratings" (databases
-# that must exist), "reported" (a loss that the standby found), and "isAccepted" (an operator has
-# accepted a loss, and the standby has yet to be told).
+# that must exist), "counts" (their ratings when they were last sound), "emptied" (those that have
+# lost them), "reported" (a loss that the standby found), and "isAccepted" (an operator has accepted
+# a loss, and the standby has yet to be told).
 EXPECTED_FILE = "expected.json"
 # This state file has the node name and the IDs that this host last wrote into a marker.
 MARKED_FILE = "marked.json"
@@ -120,11 +121,48 @@ class Marks:
 
     def loss(self) -> str | None:
         """Describes what data this leader has lost, if any. A loss persists into later terms."""
-        for path in self._expected.get("ratings", []):
+        return self._missing_file() or self._expected.get("reported") or self.own_loss()
+
+    def own_loss(self) -> str | None:
+        """Describes a loss that this leader has found without its standby."""
+        counts, emptied = self._expected.get("counts", {}), self._expected.get("emptied", [])
+        texts = (f"{path} has lost its {counts[path]} ratings" for path in emptied)
+        return self._missing_file() or next(texts, None)
+
+    @property
+    def rated(self) -> list[str]:
+        """Returns the databases that have had ratings, and so must exist."""
+        return list(self._expected.get("ratings", []))
+
+    def _missing_file(self) -> str | None:
+        for path in self.rated:
             full = os.path.join(self._service, path)
             if not os.path.isfile(full) or os.path.getsize(full) == 0:
                 return f"{path} is gone or empty"
-        return self.missing_marker() or self._expected.get("reported")
+        return self.missing_marker()
+
+    def record_ratings(self, found: dict[str, int | None]) -> None:
+        """
+        Records the ratings in each database; None means unknown. As on the standby, a loss begins
+        when a database has none left, and ends when at least half of them are back.
+        """
+        if not self._expected:
+            return
+        before, was_emptied = self._expected.get("counts", {}), self._expected.get("emptied", [])
+        counts, emptied = {}, []
+        for path, count in sorted(found.items()):
+            old = before.get(path, 0)
+            is_lost = path in was_emptied
+            if count is not None:
+                is_lost = 2 * count < old if is_lost else count == 0 < old
+            emptied += [path] if is_lost else []
+            if kept := (old if is_lost or count is None else count):
+                counts[path] = kept
+        # An acceptance that no standby has fetched yet must not cover a later loss.
+        revoked = {"isAccepted": False} if set(emptied) - set(was_emptied) else {}
+        ratings = sorted({*counts, *(path for path in self.rated if path in found)})
+        with contextlib.suppress(OSError):
+            self._save_expected(ratings=ratings, counts=counts, emptied=emptied, **revoked)
 
     def mark(
         self, term: int, inherited: list[str], ids: Sequence[str] = (), lost: Sequence[str] = ()
@@ -178,7 +216,7 @@ class Marks:
         self, ratings: list[str], loss: str | None, accepts: bool, ids: list[str]
     ) -> bool:
         """
-        Records the standby's report: the ratings databases that must exist here, and any loss that
+        Records the standby's report: further databases that must exist here, and any loss that
         it has found. Returns True once after an operator has accepted a loss on this host.
         """
         was_accepted = bool(self._expected.get("isAccepted"))
@@ -186,11 +224,10 @@ class Marks:
             if accepts or was_accepted:
                 self.accept(tells_standby=False, lost=ids)
             elif self._expected:
-                self._save_expected(ratings=ratings, reported=loss)
+                self._save_expected(ratings=sorted({*self.rated, *ratings}), reported=loss)
         return was_accepted
 
     def _save_expected(self, **fields: object) -> None:
-        expected = {**self._expected, "led": self._led, **fields}
-        if expected != self._expected:
-            write(self._expected_path, expected)
-            self._expected = expected
+        stored, self._expected = self._expected, {**self._expected, "led": self._led, **fields}
+        if self._expected != stored:
+            write(self._expected_path, self._expected)

@@ -19,6 +19,7 @@ const READERS = {
   isChangeHeld: "membershipFeature",
   missingUrlsOf: "tunnelsFeature",
   revocationsIn: "membershipFeature",
+  standbyChoiceOf: "standbyFeature",
 };
 
 function neededBy(source: string): string[] {

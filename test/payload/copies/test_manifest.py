@@ -13,7 +13,7 @@ from test_standby import ELO, QUEUE, OnStandby, make_database
 
 from agent.facts import copy_status
 from agent.release import restore_watch
-from copies import copier, copy_job, copy_landing, standby_manifest, standby_move
+from copies import copier, copy_job, copy_landing, copy_upkeep, standby_manifest, standby_move
 from copies.copy_job import Job
 from copies.copy_rules import Rule, Standby
 from copies.copy_schedule import rule_status
@@ -327,6 +327,52 @@ class Losses(OnStandby):
         self.assertEqual(self.state_of_data(), (0, "no rows"))
         self.answer("b", {"ratings": [ELO]})
         self.assertEqual(self.state_of_data(), (1, None))
+
+    def without_named_standby(self):
+        self.put("copies.json", {"rules": [], "standby": {"host": None, "lasting": [ELO, QUEUE]}})
+        nodes = {name: {"role": role} for name, role in (("b", "voter"), ("w", "worker"))}
+        self.put("nodes.json", {"nodes": nodes})
+        make_database(self.service / ELO, 10)
+        make_database(self.service / QUEUE, 0)
+        self.assertEqual(self.state_of_data(), (1, None))
+
+    def test_without_a_standby_the_loss_of_ratings_lasts_until_half_are_back(self):
+        self.without_named_standby()
+        (self.service / QUEUE).unlink()
+        make_database(self.service / ELO, 8, leaves_log=True)
+        self.assertEqual(self.state_of_data(), (1, None))
+        for file in self.service.glob(ELO + "*"):
+            file.unlink()
+        self.assertEqual(self.state_of_data(), (0, f"{ELO} is gone or empty"))
+        for rows in (0, 3):
+            make_database(self.service / ELO, rows)
+            self.assertEqual(self.state_of_data(), (0, f"{ELO} has lost its 8 ratings"))
+        make_database(self.service / ELO, 4)
+        self.assertEqual(self.state_of_data(), (1, None))
+
+    def test_the_copier_notices_it_if_nobody_asks_for_files(self):
+        self.without_named_standby()
+        make_database(self.service / ELO, 0)
+        copy_upkeep.watch_ratings(self.host)
+        self.assertEqual(copy_status.loss(str(self.root)), f"{ELO} has lost its 10 ratings")
+
+    def test_a_new_standby_neither_ends_a_loss_nor_brings_an_old_acceptance_to_it(self):
+        self.without_named_standby()
+        (self.service / ELO).unlink()
+        with mock.patch("sys.stdout"):
+            copier.accept(self.host)
+        make_database(self.service / ELO, 2)
+        self.assertEqual(self.state_of_data(), (1, None))
+        (self.service / ELO).unlink()
+        told = self.answer("b", {"ratings": [], "isStandby": True})
+        self.assertEqual((told["loss"], told["isAccepted"]), (f"{ELO} is gone or empty", False))
+        self.assertEqual(self.state_of_data()[0], 0)
+
+    def test_only_a_voter_that_says_so_counts_as_the_chosen_standby(self):
+        self.without_named_standby()
+        for asker, claim, loss in (("w", True, None), ("b", False, None), ("b", True, "no rows")):
+            self.answer(asker, {"ratings": [ELO], "loss": "no rows", "isStandby": claim})
+            self.assertEqual(self.state_of_data()[1], loss)
 
 
 class Moves(OnStandby):

@@ -43,7 +43,7 @@ class WithClock(OnSmallDisk):
     def start(self, standby=STANDBY):
         self.jobs = [
             StandbyJob(self.host, standby, self.leader),
-            GamesJob(self.host, GAMES_RULE, self.leader, max_age=standby.max_age),
+            GamesJob(self.host, GAMES_RULE, self.leader, standby=standby),
         ]
 
     def copy(self, after=60):

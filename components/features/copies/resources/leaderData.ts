@@ -12,6 +12,7 @@ import { type Notice, notice } from "../../../fleet/conditions/notice";
 import { announce, warn } from "../../../fleet/resources/previewLog";
 import { isPlanned } from "../../../fleet/run/forecast";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { type Standby } from "../../../fleet/settings/features/standby";
 import { carriesTransfers } from "../../../fleet/settings/transfersMode";
 import { assignLeader, isFlagged } from "../../../fleet/state/leader";
 import { leftBehind, obstaclesOf, withoutTransfers } from "../leftBehind";
@@ -43,6 +44,7 @@ export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {
 export function leaderDataNotices(
   { tasks, results }: RunEnd,
   { config, plan, shardPlan, previous }: RunStart,
+  standby: Standby | null,
 ): Notice[] {
   const to = plan.coordinator;
   if (config.state !== "present" || to === null) return [];
@@ -51,13 +53,12 @@ export function leaderDataNotices(
   const isNew = own ? !isFlagged(own, true) : previous.leader?.node !== to;
   const from = assignLeader(to, previous.leader).movedFrom.at(-1)?.host;
   const hasCopies = carriesTransfers(config);
-  if (!isNew || from === undefined)
-    return hasCopies ? dataNotices(facts, to, config.standby?.host) : [];
+  if (!isNew || from === undefined) return hasCopies ? dataNotices(facts, to, standby?.host) : [];
   const moves = tasks.has(to) ? isPlanned(results.get(to)) : shardPlan.hosts.has(to);
   if (!pulumi.runtime.isDryRun() || !moves) return [];
   const lose = (text: string, precaution?: string): void =>
     announce(text, "irreversible", [to], precaution);
-  const move = { from, to, standby: config.standby, hasLeft: isGone(plan.hosts.get(from)) };
+  const move = { from, to, standby, hasLeft: isGone(plan.hosts.get(from)) };
   const lost = hasCopies ? leftBehind(move, facts) : withoutTransfers(from);
   if (lost !== undefined) lose(lost);
   else if (facts.get(from) && !facts.get(from)?.paths)

@@ -1,13 +1,13 @@
-/** `p2p:standby` names the voter that keeps a copy of the leader's data. */
+/** `p2p:standby` says whether a voter keeps a copy of the leader's data, and may name it. */
 
 import * as z from "zod";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { suggestFrom } from "../../../../hosts/suggestions";
-import { count, flag, mapping, optional, orAbsent, text } from "../kinds";
+import { count, flag, isOff, mapping, optional, orAbsent, text } from "../kinds";
 import { patternList, size } from "./copies";
 
 const HOST = "the name of a host";
-const EITHER = `${HOST}, or a mapping with host`;
+const EITHER = `${HOST}, a mapping, or false`;
 const NAME = /^\w[\w.-]*$/;
 /** These patterns and the built-in ones together have to fit the limit of a rule. */
 const MAX_PATTERNS = 10;
@@ -21,7 +21,10 @@ const patterns = z.preprocess(
 
 const standby = mapping(
   {
-    host: text(NAME, HOST).meta({ description: "A voter that does not train." }),
+    host: optional(text(NAME, HOST)).meta({
+      description: "A voter that does not train.",
+      unset: "a run chooses",
+    }),
     interval: count(60, 86_400).meta({ description: "Seconds between two copies." }),
     maxAge: count(600, 604_800).meta({ description: "Seconds after which the copy is stale." }),
     generations: count(24, 1000).meta({
@@ -56,16 +59,25 @@ const standby = mapping(
 
 export type StandbySettings = z.output<typeof standby>;
 
-/** A move of the leader copies by these settings if there is no standby. */
-export const WITHOUT_STANDBY = { ...standby.parse({ host: "none" }), host: null };
+/** Describes the standby of a run. Either `p2p:standby` names it, or a run has chosen it. */
+export type Standby = StandbySettings & { readonly host: string; readonly isChosen: boolean };
 
-const named = text(NAME, HOST).transform((host) => standby.parse({ host }));
+/** A move of the leader copies by these settings if there is no standby. */
+export const WITHOUT_STANDBY = standby.parse({});
+
+/** Returns the host that the setting's short form names. The words for on and off name none. */
+export const namedStandby = (given: unknown): string | undefined =>
+  typeof given === "string" && !/^(true|false|on|off)$/.test(given) ? given : undefined;
+
+const word = z
+  .union([z.boolean(), text(NAME, HOST)])
+  .transform((given) => (isOff(given) ? null : standby.parse({ host: namedStandby(given) })));
 
 export const standbySettings = {
-  standby: optional(z.union([named, standby], EITHER)).meta({
+  standby: z.union([word, standby], EITHER).prefault({}).meta({
     description:
-      "The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. It can replace a leader that is lost ([docs/operate/standby.md](docs/operate/standby.md)).",
-    unset: "none; a leader that is lost takes its data with it",
+      "The voter that keeps a copy of the leader's data: its name, a mapping, or `false` for none. It can replace a leader that is lost ([docs/operate/standby.md](docs/operate/standby.md)).",
+    unset: "a run chooses a voter",
   }),
 };
 

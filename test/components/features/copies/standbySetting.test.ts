@@ -19,7 +19,7 @@ function read(standby: unknown, more: Record<string, string> = {}) {
   return readSettings({ names: Object.keys(all), get: (name) => all[name] });
 }
 
-const STANDBY = read("b").settings.standby!;
+const STANDBY = { ...read("b").settings.standby!, host: "b" };
 const COPY: StandbyCopy = {
   source: "a",
   term: 1,
@@ -30,14 +30,18 @@ const COPY: StandbyCopy = {
 };
 
 describe("the setting", () => {
-  it("is a name or a mapping, and off by default", () => {
+  it("is a name, a mapping or false, and on by default", () => {
     expect(read({ host: "b" }).settings.standby).toEqual(STANDBY);
     expect(STANDBY).toMatchObject({ host: "b", games: true, maxAge: 600 });
-    expect(read("")).toMatchObject({ settings: { standby: null }, mistakes: [], missing: [] });
+    for (const value of ["", "true", "on", {}, { host: null }])
+      expect(read(value).settings.standby).toEqual({ ...STANDBY, host: null });
+    expect(read({ games: false }).settings.standby).toMatchObject({ host: null, games: false });
+    for (const value of ["false", "off"])
+      expect(read(value)).toMatchObject({ settings: { standby: null }, mistakes: [] });
   });
 
   it.each([
-    [{ games: true }, "p2p:standby.host: expected the name of a host"],
+    [{ host: "b c" }, "p2p:standby.host: expected the name of a host"],
     [{ host: "b", game: true }, 'did you mean "games"?'],
     [{ host: "b", interval: 400 }, "p2p:standby.maxAge: expected at least twice the interval"],
     [{ host: "b", databases: ["logs/a.db"] }, "expected a pattern below models/ or data/"],
@@ -46,7 +50,8 @@ describe("the setting", () => {
     expect(read(value).mistakes).toEqual([expect.stringContaining(mistake)]);
   });
 
-  it("needs transfers", () => {
+  it("needs transfers only if it names a host", () => {
+    expect(read("", { transfers: "off" }).missing).toEqual([]);
     expect(read("b", { transfers: "off" }).missing).toEqual([
       expect.stringMatching(/^p2p:standby: needs transfers: /),
     ]);

@@ -44,7 +44,7 @@ describe("readConfig", () => {
       onboarding: "automatic",
       ringrift: { loop: false, evaluations: true },
       presetOrigins: expect.any(Array) as unknown,
-      standby: null,
+      standby: expect.objectContaining({ host: null, games: true }) as unknown,
       repair: null,
       failover: null,
       policy: { workers: policy, voters: policy },
