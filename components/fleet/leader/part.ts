@@ -60,6 +60,13 @@ function starterCommand(node: string, copy: string): string[] {
   return ["/bin/sh", "-c", script, STARTER, node, NODES, FORWARDER_STATE, copy];
 }
 
+/** Returns a daemon's command as it would be on a follower. */
+export function withoutStarter(argv: string[]): string[] {
+  const model = starterCommand("", "");
+  const start = argv.indexOf(STARTER) - model.indexOf(STARTER);
+  return start < 0 ? argv : argv.toSpliced(start, model.length);
+}
+
 /** Returns whether a host's present release leads with a forwarder. */
 export function hasStarter(facts: Facts | undefined): boolean {
   return facts?.installed?.daemon.argv.includes(STARTER) ?? false;

@@ -2,6 +2,7 @@
 
 import { type Change } from "../common/planTypes";
 import { type InputEdit } from "./edits";
+import { LEAD_CHECK, PROVIDER_COMMANDS } from "./values";
 
 /** Says what a plan names in its own words. */
 export interface Named {
@@ -41,7 +42,11 @@ const RULES: readonly (readonly [HostThing, RegExp, readonly string[]])[] = [
   ["variable", /(^| )(--peers|--relay-peers|RINGRIFT_P2P_BOOTSTRAP_SEEDS)$/, MEMBERS],
   ["variable", /(^| )RINGRIFT_(P2P_VOTERS|(P2P_)?VOTER_MIN_QUORUM)$/, ["voters"]],
   ["variable", /(^| )P2P_FLEET_LEADER$/, ["leader"]],
-  ["variable", /^(command|PATH|RINGRIFT_IS_COORDINATOR)$/, ["own lead"]],
+  [
+    "variable",
+    new RegExp(`^(${LEAD_CHECK}|${PROVIDER_COMMANDS}|RINGRIFT_IS_COORDINATOR)$`),
+    ["own lead"],
+  ],
   ["variable", /(^| )(HCLOUD_TOKEN|(LAMBDA|RUNPOD|VAST|VULTR)_API_KEY)$/, ["own lead"]],
   ["file", /\/distributed_hosts\.yaml$/, [...MEMBERS, "inventory"]],
   ["file", /\/(nodes\.json|cluster\.yaml|node\.conf|former-leaders)$/, MEMBERS],

@@ -5,12 +5,17 @@ import { type DriftText } from "../../host/drift";
 import { type Installed } from "../../host/facts/installed";
 import { shownName } from "../../host/serviceNames";
 import { type Change } from "../common/planTypes";
+import { withoutStarter } from "../leader/part";
+import { withoutFileDigests } from "./hideSecrets";
 
 /** We join these values with commas, so they are compared item by item. All others are plain text. */
 const LISTS = ["--peers", "--relay-peers", "RINGRIFT_P2P_VOTERS", "RINGRIFT_P2P_BOOTSTRAP_SEEDS"];
 
 /** The plan shows the commit under its own name. */
 const COMMIT_VARIABLE = "RINGRIFT_BUILD_VERSION";
+
+export const LEAD_CHECK = "check at the start whether another host leads";
+export const PROVIDER_COMMANDS = "commands that rent or destroy machines";
 
 type Command = Installed["daemon"];
 type Values = Readonly<Record<string, string | undefined>>;
@@ -21,9 +26,22 @@ export function daemonChanges(now: Installed, wanted: Installed): Change[] {
     "service manager": manager,
     user,
     folder,
-    ...commandValues(daemon),
+    ...daemonValues(daemon),
   });
   return differences(valuesOf(now), valuesOf(wanted));
+}
+
+/** Says in words what the lead adds to the daemon's command and to its PATH, which nobody could judge by their texts. */
+function daemonValues({ argv, environment }: Command): Values {
+  const folders = environment["PATH"]?.split(":");
+  const others = folders?.filter((folder) => !folder.endsWith("/no-providers"));
+  const rest = withoutStarter(argv);
+  return {
+    ...commandValues({ argv: rest, environment }),
+    PATH: others?.join(":"),
+    [LEAD_CHECK]: rest.length < argv.length ? "on" : "off",
+    [PROVIDER_COMMANDS]: others?.length === folders?.length ? "allowed" : "blocked",
+  };
 }
 
 /** Compares the commands of these services. Those that the host lacks are drift, and are left out here. */
@@ -63,6 +81,8 @@ export function differences(before: Values, after: Values, prefix = ""): Change[
 }
 
 function transition(name: string, before: string | undefined, after: string | undefined): string {
+  if (before && after && withoutFileDigests(before) === withoutFileDigests(after))
+    return "the file with the new secret";
   if (!LISTS.includes(name) || !before || !after)
     return `${literal(name, before)} → ${literal(name, after)}`;
   const [was, is] = [before.split(","), after.split(",")];

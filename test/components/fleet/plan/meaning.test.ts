@@ -87,6 +87,21 @@ it("says in its total that the leader changes, and asks for nothing before a mov
   expect(await terminal(stack)).toMatch(/\nNext:\n {2}1\. If this plan is what you want/);
 });
 
+it("says in words what a former leader loses when it returns, and what a new token changes", async () => {
+  const stack = await installed(4, ({ settings }) => (settings["clusterToken"] = "a".repeat(40)));
+  stack.hosts.faults.set("h1", "off");
+  stack.leader = "h2";
+  await stack.up();
+  stack.hosts.faults.delete("h1");
+  const plan = await terminal(stack);
+  expect(plan).toContain("check at the start whether another host leads: on → off");
+  expect(plan).toContain("commands that rent or destroy machines: blocked → allowed");
+  expect(plan).not.toMatch(/command:|PATH/);
+  await stack.up();
+  stack.settings["clusterToken"] = "b".repeat(40);
+  expect(await terminal(stack)).toContain("TOKEN_FILE: the file with the new secret\n");
+});
+
 it("shows the stand-in for a provider's key, and hides a real one", () => {
   const after = { HCLOUD_TOKEN: "withheld-by-p2p-fleet", VAST_API_KEY: "hunter2-hunter2" };
   expect(differences({}, after).map(({ text }) => text)).toEqual([
