@@ -1,4 +1,6 @@
+import { renderText } from "../../components/fleet/report/text";
 import { NODES } from "../../components/host/forwarderNames";
+import { recapOf } from "../components/fleet/plan/screens";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 withoutWaiting();
@@ -82,15 +84,16 @@ it("names the edit for a host that was given back before its uninstall", async (
 });
 
 it("names the command that fetches a retired host's games, as long as it can work", async () => {
-  const { stack, up } = await retiring();
-  const archive = /npx fleet ssh --stack \S+ c5 'tar -cC \/srv\/r\/ai-service .*' > c5\.tar/;
-  expect((await stack.preview()).said).toContain(
-    "Before up, run: npx fleet drain --stack test c5 --collect",
-  );
+  const { stack } = await retiring();
+  const commandsOf = async (verb: "up" | "preview") =>
+    renderText(await recapOf(stack, verb), 60).match(/npx( fleet.*|$)/gm);
+  const archive =
+    "npx fleet ssh --stack test c5 'tar -cC /srv/r/ai-service --ignore-failed-read data models' > c5.tar";
+  expect(await commandsOf("preview")).toEqual(["npx fleet drain --stack test c5 --collect"]);
   stack.settings["transfers"] = "off";
-  expect((await stack.preview()).said).toMatch(archive);
+  expect(await commandsOf("preview")).toEqual([archive]);
   delete stack.settings["transfers"];
-  expect((await up()).said).toMatch(archive);
+  expect(await commandsOf("up")).toEqual([archive]);
 });
 
 it("does not call a host that has just left a newcomer, unlike one that has joined", async () => {

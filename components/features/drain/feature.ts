@@ -5,6 +5,7 @@ import { type Host } from "../../../hosts/checkedInventory";
 import { aiServicePathOf } from "../../../hosts/plan/paths";
 import { shellWord } from "../../../hosts/shellWord";
 import { type Notice } from "../../fleet/conditions/notice";
+import { byHand, change } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
 import { type NextStep } from "../../fleet/next/nextStep";
 import { stackName } from "../../fleet/resources/stackRun";
@@ -29,10 +30,9 @@ export const drainFeature: Feature = (start): Promise<FeatureRun> => {
       if (leaving.length === 0) return tasks;
       for (const [name, data] of await findUniqueData(leaving, plan, connector)) {
         if (isAllCopied(data)) continue;
-        const reason = `${retirementWarning(name, data)} ${collectingAdvice(name, start)}`;
-        const isPreview = pulumi.runtime.isDryRun();
-        if (!isPreview) void pulumi.log.warn(reason);
-        const step = isPreview && carriesTransfers(config) ? collectingStep(name) : undefined;
+        const [reason, step] = [retirementWarning(name, data), collectingStep(name, start)];
+        if (!pulumi.runtime.isDryRun())
+          void pulumi.log.warn(`${reason} ${step.advice}: ${step.command}`);
         // Retiring deletes no data, so the run is still green.
         notices.push({ light: "green", reason, step });
       }
@@ -54,19 +54,19 @@ function retirementWarning(name: string, data: UniqueData): string {
   return `${name} is retired, and ${summarizeData(data)}.${examples} Its data stays on its disk: copy it before you give the machine back.`;
 }
 
-const collectingStep = (name: string): NextStep => ({
-  advice: `Before up, copy the games and models of ${name} to the leader`,
-  command: commandLine({ stack: stackName() }, "drain", name, "--collect"),
-  effect: "changes",
-  urgency: "fleet",
-});
-
-/** Names the command that fetches the data. The leader can do that only while the host is still in the fleet. */
-function collectingAdvice(name: string, { config, inventory }: RunStart): string {
-  const stack = pulumi.getStack();
-  if (pulumi.runtime.isDryRun() && carriesTransfers(config))
-    return `Before up, run: ${commandLine({ stack }, "drain", name, "--collect")}`;
+/** Returns the step that fetches the data. The leader can do that only while the host is still in the fleet. */
+function collectingStep(name: string, { config, inventory }: RunStart): NextStep {
+  const scope = { stack: stackName() };
+  if (pulumi.runtime.isDryRun() && carriesTransfers(config)) {
+    const advice = `Before up, copy the games and models of ${name} to the leader`;
+    return {
+      ...change(advice, commandLine(scope, "drain", name, "--collect"), "fleet"),
+      isAlwaysShown: true,
+    };
+  }
   const entry = inventory.fleet?.hosts.get(name) as Host;
   const pack = `tar -cC ${shellWord(aiServicePathOf(entry))} --ignore-failed-read data models`;
-  return `To copy it here: ${commandLine({ stack }, "ssh", name, pack)} > ${name}.tar`;
+  const advice = `Before you give ${name} back, copy its games and models to this machine`;
+  const command = `${commandLine(scope, "ssh", name, pack)} > ${name}.tar`;
+  return { ...byHand(advice, command, "later"), isAlwaysShown: true };
 }
