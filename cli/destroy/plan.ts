@@ -1,5 +1,6 @@
 /** Works out what `fleet destroy` removes, what it leaves, and which hosts keep it from beginning. Pure. */
 
+import { OTHER_FLEET } from "../../components/fleet/conditions/probe";
 import { STILL_NEEDED } from "../../components/fleet/conditions/rolloutHolds";
 import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
 import { type RunRecap } from "../../components/fleet/report/commits";
@@ -15,6 +16,8 @@ export interface HostsWithReason {
 
 export interface DestroyObstacle extends HostsWithReason {
   readonly kind: Recap["groups"][number]["kind"];
+  /** Is set if the hosts belong to another stack or fleet. */
+  readonly hasOtherOwner?: true;
 }
 
 export interface DestroyPlan {
@@ -52,7 +55,12 @@ function obstaclesIn({ groups }: Pick<Recap, "groups">): DestroyObstacle[] {
     .filter(
       (group) => group.kind !== "refused" && !IN_ORDER.includes(group.kind) && !goesLast(group),
     )
-    .map((group) => ({ kind: group.kind, hosts: group.hosts, why: reasonOf(group) }));
+    .map((group) => ({
+      kind: group.kind,
+      hosts: group.hosts,
+      why: reasonOf(group),
+      ...(group.code === OTHER_FLEET.code && { hasOtherOwner: true as const }),
+    }));
 }
 
 /** In a repeat, a host need not answer, because its uninstall may have ended the only way to log in. */
@@ -90,8 +98,14 @@ export function planDestroy(
   macs: readonly string[],
   cleanMacs: readonly string[],
 ): DestroyPlan {
-  const { groups } = recap;
-  const deleted = resources.filter(({ type }) => !BOOKKEEPING.test(type) && !RETAINED.test(type));
+  const { groups, goneResources = [] } = recap;
+  const deleted = resources.filter(
+    ({ type, urn, retainOnDelete }) =>
+      !BOOKKEEPING.test(type) &&
+      !RETAINED.test(type) &&
+      !retainOnDelete &&
+      !goneResources.includes(urn),
+  );
   const counts = groupBy(
     deleted,
     ({ type }) => type,

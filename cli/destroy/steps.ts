@@ -1,6 +1,7 @@
 /** Chooses the steps with which `fleet destroy` ends. Pure. */
 
 import { END_JOBS, flagOf, WAIT_FOR_JOBS } from "../../components/fleet/common/overrides";
+import { removeForeign } from "../../components/fleet/conditions/hostStep";
 import { change, byHand } from "../../components/fleet/conditions/step";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Action, type NextStep } from "../../components/fleet/next/nextStep";
@@ -63,6 +64,11 @@ export function pastObstacles(
   if (hasJobs && others.length + plan.failures.length === 0) {
     const advice = "To let the jobs finish first, for up to a day";
     return { ...change(advice, command, "fleet"), or: [endJobs(invocation), ...keep] };
+  }
+  const foreign = others.flatMap(({ hasOtherOwner, hosts }) => (hasOtherOwner ? hosts : []));
+  if (foreign.length > 0) {
+    const remove = `${removeForeign(hostList(foreign, SHOWN_HOSTS))}. Then go on`;
+    return { ...byHand(remove, command, "fleet"), or: keep };
   }
   const silent = others.flatMap(({ kind, hosts }) =>
     kind === "unreachable" || kind === "untrusted" ? hosts : [],

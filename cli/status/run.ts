@@ -75,13 +75,15 @@ async function showFleet(
   const limit = options.limit ? splitPatterns(options.limit) : undefined;
   const { status, adviser, tellMistakes } = await loadStatus(file, options, limit);
   page?.show(status, adviser);
+  // The screen ends with its steps, but --watch clears what comes before it.
+  if (!options.watch) tellMistakes();
   const isShort = process.stdout.isTTY && !options.full;
   print(asJson(status), options, () =>
     isShort
       ? renderScreen(status, adviser, tableWidth())
       : renderStatus(status, tableWidth(), adviser, process.stdout.isTTY),
   );
-  tellMistakes();
+  if (options.watch) tellMistakes();
   process.exitCode = exitCodeOf(status, options.strict);
 }
 

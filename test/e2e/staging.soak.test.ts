@@ -128,7 +128,7 @@ describeUnless(why)("staging beside a prod of 0.7.0 with tailnet, tunnels and re
     await configure("staging");
     writeInventory("distributed_hosts.staging.yaml", { "hub-1": "h1" });
     expect(await sh("npx fleet preview --stack staging || true")).toContain(
-      "it belongs to the fleet without",
+      "it belongs to the stack prod",
     );
     writeInventory("distributed_hosts.staging.yaml", { "hub-1": "h2" });
     project.edit(STAGING, ["config", "p2p:fleetId"], "");

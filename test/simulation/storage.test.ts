@@ -41,6 +41,19 @@ describe("a run", () => {
     expect([...stack.hosts.started].sort()).toEqual(["h1", "h2", "h3", "h5"]);
   });
 
+  it("calls a disk full only if it still is at the end of the run", async () => {
+    const storage: StorageProblem[] = [{ mount: "/", cause: "full" }];
+    stack.hosts.moreFacts = (name) => ({ storage: name === "h4" ? storage : [] });
+    stack.edit("h4", { p2p_env: { TRY: "1" } });
+    expect((await stack.up()).said).toContain("the disk at / is full");
+    stack.hosts.moreFacts = (name) => ({
+      storage: name === "h4" && stack.hosts.host("h4").setting("TRY") === "1" ? storage : [],
+    });
+    stack.edit("h4", { p2p_env: { TRY: "2" } });
+    const { recap, said } = await stack.up();
+    expect([recap.light, said]).toEqual(["green", expect.not.stringContaining("is full")]);
+  });
+
   it("moves the leader away from a broken disk, but not to one", async () => {
     stack.leader = "h2";
     breakDisk("h2", "read-only");

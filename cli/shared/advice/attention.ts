@@ -41,12 +41,9 @@ export interface Attention {
 
 export function attentionOf(status: FleetStatus, adviser: Adviser): Attention {
   const { hosts, repair, tunnels } = status;
-  const { stepFor, command, context } = adviser;
+  const { stepFor, context } = adviser;
   const network = new NetworkConcerns(status, adviser);
   const code = codeConcerns(status, adviser);
-  const mute = hosts.flatMap(({ host, state, paths }) =>
-    state === "HEALTHY" && paths?.problem ? [{ host, text: paths.problem }] : [],
-  );
   const concerns = [
     ...network.lostContact(),
     ...causeConcerns(status, adviser, network),
@@ -60,10 +57,6 @@ export function attentionOf(status: FleetStatus, adviser: Adviser): Attention {
           },
         ]
       : []),
-    ...alike(mute).map(({ text, names, first: { host: first } }): Concern => {
-      const next = look(`read the log of the forwarder on ${first}`, command("logs", first));
-      return { text, hosts: names, next: { ...next, urgency: "host" } };
-    }),
     ...network.rest(),
     ...code.concerns,
     ...(repair && !isRepairing(repair) ? [repairConcern(repair, adviser)] : []),
@@ -189,6 +182,7 @@ function kindOf(
 }
 
 function isOffNetwork({ state, paths }: HostStatus, topic: FleetTrouble["topic"]): boolean {
+  if (topic === "certificate") return true;
   if (topic === "obstacle") return paths?.verdict === "cut off";
   return topic === "state" && (state === "UNREACHABLE" || state === "ISOLATED");
 }

@@ -17,6 +17,7 @@ import { rolloutOf } from "../health/rollout";
 import { recall, remember, stateFile, withSince } from "../health/since";
 import { printErrors, readInventory } from "../inventory/inventoryFile";
 import { positive } from "../options/positive";
+import { ownerCheck } from "../stack/ownHosts";
 import { loadStackContext, type StackContext } from "../stack/settings";
 import { UsageError } from "../terminal/usageError";
 import { type Adviser, adviserFor } from "./adviser";
@@ -55,11 +56,12 @@ export async function loadStatus(
   const shardPlan = divide?.(whole).shardPlan;
   const plan = shardPlan ? withVoters(shardPlan, whole) : whole;
   const alerts = settings.monitoring?.alerts;
+  const checkOwner = ownerCheck(subject.stack, settings, whole.fleetId);
   const names = guardedNames(plan);
   const [observed, tunnels] = await Promise.all([
     observeFleet(
       { ...inventory, plan },
-      { parallel, longest, alerts, providerKeys: settings.selfProvisioning },
+      { parallel, longest, alerts, providerKeys: settings.selfProvisioning, checkOwner },
       options.connector,
     ),
     names.length > 0 ? findOpenNames(names) : null,

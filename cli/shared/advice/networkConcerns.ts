@@ -8,9 +8,11 @@ import {
   summarizeChecks,
 } from "../../../components/fleet/checks/text";
 import { groupBy } from "../../../components/shared/groupBy";
+import { withBadCertificate } from "../health/certificates";
 import { type Concern } from "../health/concern";
 import { type FleetStatus } from "../health/fleetStatus";
 import { type Adviser } from "./adviser";
+import { leaderCertificateStep } from "./certificateSteps";
 import { checkStep } from "./fleetSteps";
 import { cutOffStep } from "./workSteps";
 
@@ -38,11 +40,21 @@ export class NetworkConcerns {
   }
 
   lostContact(): Concern[] {
-    const { lostContact } = this.status;
-    if (!lostContact) return [];
+    const { context } = this.adviser;
+    const whole = this.status.lostContact;
+    if (!whole) return [];
+    // A host with a bad certificate has a concern of its own, which explains the lost contact.
+    const refused = withBadCertificate([whole.leader, ...whole.hosts], {
+      ...context.observation,
+      status: this.status,
+    });
+    const lostContact = { ...whole, hosts: whole.hosts.filter((name) => !refused.includes(name)) };
+    const [first] = lostContact.hosts;
+    if (first === undefined || refused.includes(whole.leader)) return [];
     const hosts = cutOffHosts(lostContact);
     const text = describeLostContact(lostContact, SHOWN_HOSTS);
-    const step = cutOffStep({ ...this.adviser.context, hosts: lostContact.hosts });
+    const step =
+      leaderCertificateStep(first, context) ?? cutOffStep({ ...context, hosts: lostContact.hosts });
     const next = { urgency: "host", ...step } as const;
     return [{ text, hosts: lostContact.hosts, details: this.explainedBy(hosts), next }];
   }

@@ -8,6 +8,7 @@ import { type Topic } from "../health/concern";
 import { type Explanation } from "../health/explain";
 import { codeNeedOf, needsUpkeep } from "../health/hostNeeds";
 import { troublesOf } from "../health/troubles";
+import { certificateStep, leaderCertificateStep } from "./certificateSteps";
 import { catchUpStep, isSuspect, macStep, withRun, pinStep } from "./codeSteps";
 import { checkStep, leaderLogStep } from "./fleetSteps";
 import { stateStep, sudoStep } from "./stateSteps";
@@ -55,6 +56,14 @@ function stepAbout(
       const [own] = kinds.flatMap((kind) => obstacles.filter((one) => one.kind === kind));
       return own && obstacleStep(own, explanation, context);
     }
+    case "certificate":
+      return certificateStep(context);
+    case "forwarder":
+      return look(
+        `read the log of the forwarder on ${explanation.host}`,
+        onHost(context, "logs"),
+        "host",
+      );
     case "training":
       return trainingStep(explanation, context);
     case "sudo":
@@ -92,6 +101,9 @@ function firstStep(explanation: Explanation, context: StepContext): NextStep | u
     : obstacles.filter(({ kind }) => kind === "cut-off" || kind === "leader");
   const about = (topic: Topic) => stepAbout(topic, explanation, context);
   const steps = [
+    causes.some(({ topic }) => topic === "certificate")
+      ? about("certificate")
+      : leaderCertificateStep(host, context),
     ...basic.map((one) => obstacleStep(one, explanation, context)),
     ...causes.flatMap(({ topic }) => (topic === "stale-keys" ? [] : about(topic))),
     ...(isDown ? [about("state")] : []),

@@ -35,7 +35,9 @@ export function stateStep(explanation: Explanation, context: StepContext): NextS
           context,
           change(`restore the files that the daemon on ${names} needs to start`),
         );
-      return lockedFacts(probe) ? sudoStep(context) : faultStep("degraded", explanation, context);
+      return lockedFacts(probe)
+        ? sudoStep(context)
+        : faultStep(faultOf(probe), explanation, context);
     case "UNREACHABLE":
     case "SLOW":
       return faultStep(faultOf(probe), explanation, context);

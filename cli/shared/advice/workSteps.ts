@@ -14,9 +14,9 @@ import {
 import { OBSTACLES } from "../../../components/fleet/work/obstacles";
 import { type Problem } from "../../../components/fleet/work/types";
 import { GPU_REMEDY } from "../../../components/host/facts/gpu";
+import { lacksSpace } from "../../../components/host/facts/storage";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../../components/ringrift/cleanUp";
 import { type Explanation, type WorkObstacle } from "../health/explain";
-import { lacksSpace } from "../health/hostNeeds";
 import { REMEDIES } from "../health/problems";
 import { withdrawnStep, withRun } from "./codeSteps";
 import { afterDeploy, fleetStep, leaderLogStep, lossStep } from "./fleetSteps";

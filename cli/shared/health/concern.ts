@@ -20,6 +20,10 @@ export const TOPICS = [
   "disk",
   /** Its memory, its GPU or its paths keep work away. */
   "obstacle",
+  /** Its peers refuse its certificate, or it has none. */
+  "certificate",
+  /** Its forwarder does not answer, or reports a problem. */
+  "forwarder",
   /** It has a training, and its GPU is idle. */
   "training",
   /** It lacks the wanted commit, and will not get it by itself. */

@@ -6,7 +6,6 @@ import {
   isStillPending,
   type PendingSwitch,
 } from "../../../components/host/facts/pending";
-import { type StorageProblem } from "../../../components/host/facts/storage";
 import { uncheckedTorch } from "../../../components/host/notes/jobs";
 import { startWarnings } from "../../../components/host/notes/start";
 import { type ProbeResult } from "../../../components/host/probe/types";
@@ -57,10 +56,6 @@ export function lastFailureOn(facts: Facts | undefined): string | undefined {
 export function hasOwnDaemon(probe: ProbeResult | undefined): boolean {
   return lockedFacts(probe)?.health?.status === 200;
 }
-
-/** Returns whether deleting files on a disk that the daemon uses would mend the fault. */
-export const lacksSpace = ({ cause, isArchive }: StorageProblem): boolean =>
-  !isArchive && ["full", "over-quota", "no-inodes"].includes(cause);
 
 /** Returns whether no host that has answered has a release of ours. */
 export const isNewFleet = (facts: ReadonlyMap<string, Facts | undefined>): boolean =>

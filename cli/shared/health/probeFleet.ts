@@ -7,6 +7,7 @@ import { type Connector } from "../../../components/host/connector";
 import { type ProbeOptions } from "../../../components/host/probe/types";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { type OwnerCheck } from "../stack/ownHosts";
 import { probeProgress } from "../terminal/progress";
 import { withCost } from "./cost";
 import { type FleetObservation } from "./explain";
@@ -21,7 +22,7 @@ const QUEUE_READERS = 3;
 export async function observeFleet(
   inventory: Inventory,
   options: Pick<ProbeOptions, "parallel" | "longest"> &
-    JudgeOptions & { readonly providerKeys?: ProviderKeys },
+    JudgeOptions & { readonly providerKeys?: ProviderKeys; readonly checkOwner?: OwnerCheck },
   connector?: Pick<Connector, "probe">,
 ): Promise<FleetObservation> {
   const { plan, fleet } = inventory;
@@ -53,7 +54,8 @@ export async function observeFleet(
     },
   });
   const onResult = (): void => progress.one();
-  const { probes } = await probeHosts(managed, withWork, { ...options, onResult }, connector);
+  const asked = await probeHosts(managed, withWork, { ...options, onResult }, connector);
+  const probes = options.checkOwner?.(asked.probes) ?? asked.probes;
   progress.end();
   const { withProbedLockedMacs } = await import("../../../components/host/sudoPassword");
   const found = withProbedLockedMacs(plan as FleetPlan, probes);

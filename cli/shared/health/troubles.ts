@@ -10,17 +10,18 @@ import { type NoWorkCause, type Problem } from "../../../components/fleet/work/t
 import { type Facts } from "../../../components/host/facts";
 import { describeJobs } from "../../../components/host/facts/jobs";
 import { isStillPending } from "../../../components/host/facts/pending";
-import { describeStorage } from "../../../components/host/facts/storage";
+import { describeStorage, lacksSpace } from "../../../components/host/facts/storage";
 import { type ProbeResult } from "../../../components/host/probe/types";
 import { lockedFacts } from "../../../components/host/sudoPassword";
 import { LOOP_NAME } from "../../../components/ringrift/loop";
 import { clipMiddle } from "../../../components/shared/columns";
 import { hostList } from "../../../components/shared/hostList";
 import { alike } from "./alike";
+import { certificateFault } from "./certificates";
 import { type Topic } from "./concern";
 import { type FleetObservation } from "./explain";
 import { type HostsStatus, type HostStatus } from "./fleetStatus";
-import { hasOwnDaemon, lacksSpace, lastFailureOn } from "./hostNeeds";
+import { hasOwnDaemon, lastFailureOn } from "./hostNeeds";
 import { describeStale } from "./sinceStart";
 
 export interface FleetTrouble {
@@ -52,7 +53,7 @@ export function troublesOf({ status, probes }: Omit<FleetObservation, "facts">):
   const problems = (status.problems ?? [])
     .filter(({ kind }) => kind !== "storage-fails")
     .map((one): FleetTrouble => ({ host: one.host, topic: one, text: one.text, details: [] }));
-  const own = status.hosts.flatMap((host) => hostTroubles(host, status, probes.get(host.host)));
+  const own = status.hosts.flatMap((host) => hostTroubles(host, { status, probes }));
   const stale = status.hosts.flatMap(({ host, staleKeys }): FleetTrouble[] =>
     staleKeys ? [{ host, topic: "stale-keys", text: describeStale(staleKeys), details: [] }] : [],
   );
@@ -82,9 +83,9 @@ function withSymptoms(cause: FleetTrouble, symptoms: readonly FleetTrouble[]): F
 
 function hostTroubles(
   one: HostStatus,
-  status: HostsStatus,
-  probe: ProbeResult | undefined,
+  observation: Omit<FleetObservation, "facts">,
 ): FleetTrouble[] {
+  const [{ status }, probe] = [observation, observation.probes.get(one.host)];
   const facts = factsOf(probe);
   const { host, state, storage = [], work, gpu, paths } = one;
   const trouble = (topic: Topic, texts: readonly string[]): FleetTrouble[] => {
@@ -94,15 +95,19 @@ function hostTroubles(
   const limits = state === "HEALTHY" && work?.excused === null ? work.causes : [];
   const noWork = (fits: (cause: NoWorkCause) => boolean): string[] =>
     limits.filter(fits).map(({ text }) => `gets no work: ${text}`);
-  const isOwn = !followsFromLostContact(one, status);
+  const fault = certificateFault(one, observation);
+  const certificate = trouble("certificate", fault ? [fault] : []);
+  const isOwn = !isOnlyCutOff(one) || !(fault || hasLostContact(one, status));
   // A mount that is hung or read-only is another cause than a disk that is over the limit.
   const isOneDisk = storage.length === 0 || storage.some(lacksSpace);
   const isOfDisk = ({ kind }: NoWorkCause): boolean => isOneDisk && kind === "disk";
   const disk = trouble("disk", [...storage.map(describeStorage), ...noWork(isOfDisk)]);
   if (state !== "HEALTHY")
-    return [...disk, ...(isOwn ? trouble("state", describeState(one, probe)) : [])];
+    return [...disk, ...certificate, ...(isOwn ? trouble("state", describeState(one, probe)) : [])];
   return [
     ...disk,
+    ...certificate,
+    ...trouble("forwarder", paths?.problem ? [paths.problem] : []),
     ...trouble("obstacle", [
       ...(isOwn && paths?.verdict === "cut off" ? [describePaths(paths)] : []),
       ...(gpu?.problem ? [`GPU: ${gpu.problem}`] : []),
@@ -119,13 +124,12 @@ function hostTroubles(
   ];
 }
 
-/** Returns whether a host's trouble only follows from the lost contact with the leader. */
-function followsFromLostContact(host: HostStatus, { lostContact }: HostsStatus): boolean {
-  if (!lostContact || !isAffected(host.host, lostContact)) return false;
-  return (
-    host.state === "ISOLATED" || (host.state === "HEALTHY" && host.paths?.verdict === "cut off")
-  );
-}
+const hasLostContact = ({ host }: HostStatus, { lostContact }: HostsStatus): boolean =>
+  lostContact !== undefined && isAffected(host, lostContact);
+
+/** Returns whether a host's daemon runs, and only lacks its peers. A lost leader or a bad certificate explains that. */
+const isOnlyCutOff = ({ state, paths }: HostStatus): boolean =>
+  state === "ISOLATED" || (state === "HEALTHY" && paths?.verdict === "cut off");
 
 /** Returns a host's state with its cause, and then what else is known of why its daemon is down. */
 function describeState(one: HostStatus, probe: ProbeResult | undefined): string[] {
@@ -187,6 +191,8 @@ class Causes {
     if (typeof topic !== "string" && LOSSES.includes(topic.kind)) return this.firstAlike(trouble);
     if (topic === "obstacle") return this.voterBehind(trouble);
     if (topic === "state" && this.hosts.get(host)?.selfManaged) return this.missingWitness;
+    if (topic === "forwarder" && this.find(host, "certificate"))
+      return this.find(host, "certificate");
     const disk = this.find(host ?? this.leader, "disk");
     if (disk && this.followsFromDisk(trouble)) return disk;
     return typeof topic === "string"
@@ -198,7 +204,9 @@ class Causes {
   private voterBehind({ host, details }: FleetTrouble): FleetTrouble | undefined {
     const { paths } = this.hosts.get(host) ?? {};
     if (paths?.verdict !== "cut off" || details.length > 0) return undefined;
-    const down = paths.unreachable.map((name) => this.find(name, "state"));
+    const down = paths.unreachable.map(
+      (name) => this.find(name, "state") ?? this.find(name, "certificate"),
+    );
     return down.includes(undefined) ? undefined : down[0];
   }
 
@@ -223,7 +231,11 @@ class Causes {
     if (kind === "copy-fails") {
       const { copies } = this.hosts.get(host) ?? {};
       const failure = copies && copyFailures(copies).find((one) => one.text === text);
-      return failure?.kind === "unreachable" ? this.find(failure.source, "state") : undefined;
+      return failure?.kind === "unreachable"
+        ? (this.find(failure.source, "state") ??
+            this.find(failure.source, "certificate") ??
+            this.find(host, "certificate"))
+        : undefined;
     }
     if (kind === "standby-stale" || kind === "result-waiting") return this.find(leader, "state");
     if (kind === "claims-refused") return this.find(leader, "withdrawn-code");

@@ -11,7 +11,7 @@ import { type Facts } from "../../../components/host/facts";
 import { isCommitId } from "../../../components/host/facts/deploys";
 import { hostList } from "../../../components/shared/hostList";
 import { pinStateOf } from "../health/code";
-import { lacksSpace } from "../health/hostNeeds";
+import { lacksSpace } from "../../../components/host/facts/storage";
 import { type ReleaseMove } from "../restarts/rollbackPlan";
 import { stepInRollback } from "../restarts/rollbackSteps";
 

@@ -18,6 +18,7 @@ import { stateFile, recall } from "../health/since";
 import { readInventory } from "../inventory/inventoryFile";
 import { positive } from "../options/positive";
 import { type InventoryOptions } from "../remote/target";
+import { ownerCheck, type OwnerCheck } from "../stack/ownHosts";
 import { loadStackContext, type StackContext } from "../stack/settings";
 import { printJson, tableWidth } from "../terminal/terminal";
 import { UsageError } from "../terminal/usageError";
@@ -70,7 +71,8 @@ export async function runWhy(
     throw new UsageError(`${quote(name)} is not a host of ${file}`, hint);
   }
   const alerts = settings.monitoring?.alerts;
-  const observed = await observe(host, { ...inventory, plan }, { longest, alerts });
+  const checkOwner = ownerCheck(context.stack, settings, plan.fleetId);
+  const observed = await observe(host, { ...inventory, plan }, { longest, alerts, checkOwner });
   const explanation = explain(
     host,
     observed,
@@ -96,7 +98,7 @@ export async function runWhy(
 }
 
 type PlannedInventory = Inventory & { readonly plan: FleetPlan };
-type ProbeSettings = JudgeOptions & { readonly longest: number };
+type ProbeSettings = JudgeOptions & { readonly longest: number; readonly checkOwner: OwnerCheck };
 
 /** Asks the nodes that know most about the host; all of them where those leave the state open. */
 async function observe(

@@ -1,16 +1,9 @@
 /** Gives a command its chosen hosts, probes them, and runs the agent's phases there. */
 
-import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, uselessPatterns } from "../../../components/fleet/common/limit";
-import { factsIn, factsOf } from "../../../components/fleet/conditions/commandDecision";
+import { factsOf } from "../../../components/fleet/conditions/commandDecision";
 import { faultOf } from "../../../components/fleet/conditions/hostStep";
-import {
-  type HostOwner,
-  otherStackOn,
-  ownProbes,
-  withShards,
-} from "../../../components/fleet/membership/hostOwner";
 import { commandLine } from "../../../components/fleet/next/commandLine";
 import { type FleetSettings } from "../../../components/fleet/settings/fleetSettings";
 import { packAgent } from "../../../components/host/agent";
@@ -30,7 +23,7 @@ import { planOrErrors, readInventory } from "../inventory/inventoryFile";
 import { probeHosts } from "../remote/probeHosts";
 import { refuseSelfManaged, tellLeftOut } from "../remote/selfManaged";
 import { requestOf } from "../remote/statusRequest";
-import { storedStackNames } from "../stack/fleetOutputs";
+import { ownerCheck, type OwnerCheck } from "../stack/ownHosts";
 import { type Setting } from "../stack/mistakes";
 import { loadStackContext } from "../stack/settings";
 import { probeProgress } from "../terminal/progress";
@@ -53,7 +46,7 @@ interface PatternRules {
 export class HostSelection {
   /** Hosts whose real supervisor is not the one that the plan guessed. */
   private readonly corrected = new Map<string, DeployHostPlan>();
-  private formerNames: readonly string[] | undefined;
+  private checkOwner: OwnerCheck | undefined;
   private batch: { readonly names: string[]; readonly probes: Promise<Probes> } | undefined;
 
   private constructor(
@@ -136,17 +129,8 @@ export class HostSelection {
       options,
     );
     for (const host of corrected) this.corrected.set(host.name, host);
-    // Without a stack, the fleet's ID is unknown.
-    return this.stack === undefined ? probes : ownProbes(probes, this.ownerOf(this.stack, probes));
-  }
-
-  /** Reads the stack's former names only if a host needs them, so that an emergency does not wait for the backend. */
-  private ownerOf(stack: string, probes: Probes): HostOwner {
-    const { fleetId } = this.plan;
-    const owner = { fleetId, stacks: withShards(basename(stack), this.settings) };
-    if (![...factsIn(probes).values()].some((facts) => otherStackOn(facts, owner))) return owner;
-    this.formerNames ??= storedStackNames(stack);
-    return { fleetId, stacks: [...owner.stacks, ...this.formerNames] };
+    this.checkOwner ??= ownerCheck(this.stack, this.settings, this.plan.fleetId);
+    return this.checkOwner(probes);
   }
 
   /** Probes one host. Calls at about the same time share one probe, and with it the limits on dials and gateways. */
@@ -202,6 +186,13 @@ export function partition(
       unusable.push({ host: host.name, outcome: "held", detail: tooNew, cause: "too-new" });
     else if (facts && facts.release.current !== null) reached.push({ host, facts });
     else if (facts) unusable.push({ host: host.name, ...NOT_INSTALLED });
+    else if (probe?.class === "degraded" && probe.hasOtherOwner)
+      unusable.push({
+        host: host.name,
+        outcome: "held",
+        detail: probe.reason,
+        cause: "other-fleet",
+      });
     else
       unusable.push({
         host: host.name,

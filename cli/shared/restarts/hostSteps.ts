@@ -121,6 +121,7 @@ function stepsFor(
     case "host-key-changed":
     case "login-refused":
     case "needs-ssh":
+    case "other-fleet":
     case "slow":
     case "stalled":
     case "stopped":
@@ -140,7 +141,10 @@ function stepsFor(
         ...byHand(`To ${verb} ${hosts}, once the login works again`, again, "absent"),
         isAlwaysShown: true,
       };
-      return [{ ...hostStep(cause, subject), urgency }, ...(cause === "crashed" ? [] : [later])];
+      return [
+        { ...hostStep(cause, subject), urgency },
+        ...(cause === "crashed" || cause === "other-fleet" ? [] : [later]),
+      ];
     }
   }
   if (outcome === "failed")

@@ -15,6 +15,7 @@ const resource = z.object({
   outputs: values,
   parent: z.string().optional(),
   provider: z.string().optional(),
+  retainOnDelete: z.boolean().optional(),
   deletedWith: z.string().optional(),
   dependencies: z.array(z.string()).readonly().optional(),
 });

@@ -18,11 +18,15 @@ export type HostSubject = Pick<
 /** Returns the fault of a host whose probe has brought no usable facts. */
 export function faultOf(probe: ProbeResult | undefined): HostFault {
   if (!probe || probe.class === "ready") return "unreachable";
+  if (probe.class === "degraded" && probe.hasOtherOwner) return "other-fleet";
   if (probe.class !== "unreachable") return probe.class;
   const { kind, keyFault } = probe;
   if (kind === "login-refused") return keyFault ?? kind;
   return kind === "stalled" || kind === "host-key-changed" ? kind : "unreachable";
 }
+
+export const removeForeign = (names: string): string =>
+  `Remove ${names} from this inventory, because another fleet has it`;
 
 export function hostStep(fault: HostFault, subject: HostSubject): NextStep {
   const { hosts, names, provider, leader, successor, command } = subject;
@@ -78,6 +82,8 @@ export function hostStep(fault: HostFault, subject: HostSubject): NextStep {
         `log in to ${first}, and remove the cause that is named above; if that is the wrong user, correct ssh_user in the inventory instead`,
         command("ssh", first),
       );
+    case "other-fleet":
+      return byHand(`${removeForeign(names)}; then check again`, command("status"));
     case "stopped":
       return change(
         `start the daemon on ${names}, with the code that it has`,

@@ -18,6 +18,8 @@ export type HostFault =
   | "untrusted"
   | "slow"
   | "degraded"
+  /** It belongs to another stack or fleet. */
+  | "other-fleet"
   | "stopped"
   /** Its daemon is stopped, and only its owner can log in. */
   | "stopped-at-owner"

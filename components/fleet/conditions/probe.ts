@@ -2,7 +2,7 @@
 
 import { CLAIM_HOSTS } from "../common/overrides";
 import { condition } from "./catalogue";
-import { hostStep } from "./hostStep";
+import { hostStep, removeForeign } from "./hostStep";
 import { fixThenUp, change, byHand, ALL_HOSTS } from "./step";
 
 export const UNREACHABLE = condition({
@@ -50,7 +50,7 @@ export const OTHER_FLEET = condition({
   text: "The host belongs to another stack, or to a fleet with another ID.",
   remedy: "remove it from this inventory, or take it with --claim-hosts",
   step: ({ hosts, names }) => ({
-    ...fixThenUp(`Remove ${names} from this inventory, because another fleet has it`, ALL_HOSTS),
+    ...fixThenUp(removeForeign(names), ALL_HOSTS),
     or: [{ advice: "take it from that fleet", up: { limit: hosts, variables: [CLAIM_HOSTS] } }],
   }),
 });

@@ -9,7 +9,7 @@ import { type FleetConfig } from "../run/fleetConfig";
 import { type CommonOutputs, type Feature, Features, type RunStart } from "../run/hooks";
 import { refuseOtherStacksFleet } from "./firstRun";
 import { makeTasks, probeFleetForGoals } from "./makeTasks";
-import { checkContact } from "./probe";
+import { checkContact, probeAgain } from "./probe";
 import { report } from "./runReport";
 import { runRollout } from "./runRollout";
 import { beginRun } from "./runStart";
@@ -40,5 +40,5 @@ async function converge(start: RunStart, all: readonly Feature[]): Promise<Commo
   const end = await runRollout(start, features, probed, work);
   await features.finish(end);
   const contact = await checkContact(start, probed, end.results);
-  return report(start, features, end, contact);
+  return report(start, features, end, contact, probeAgain(probed.goals, start));
 }

@@ -76,8 +76,8 @@ interface Prepared {
 
 export const runFailedText = (): string =>
   pulumi.runtime.isDryRun()
-    ? "up would fail, and delete nothing: the fleet's recap says why"
-    : "the run has failed, and nothing is deleted: the fleet's recap says why";
+    ? "up would fail: the fleet's recap says why"
+    : "the run has failed: the fleet's recap says why";
 
 const NOT_IN_SCHEMA = "because of a bug in p2p-fleet, the next run cannot read these outputs";
 

@@ -1,6 +1,8 @@
 /** Judges a finished run, and makes its recap and the stack's outputs. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { lacksSpace } from "../../host/facts/storage";
+import { type ProbeAgain } from "../../host/probe/types";
 import { shownAction } from "../../../hosts/plan/selfManaged";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { releasesIn } from "../../host/facts/history";
@@ -48,12 +50,29 @@ import { endPreview } from "./endPreview";
 import { predictLeader, repeatNotices, retryNotices } from "./predictedEnd";
 import { writeRecap } from "./recapOutput";
 
+/** Asks the hosts that had no space again after their commands, which may have freed some. */
+async function withPresentStorage(
+  tasks: readonly Task[],
+  probeAgain: ProbeAgain,
+): Promise<readonly Task[]> {
+  const full = tasks.filter(
+    (task) =>
+      task.facts?.storage?.some(lacksSpace) &&
+      hasWork(task) &&
+      task.activate.decision.kind !== "waiting",
+  );
+  if (full.length === 0 || pulumi.runtime.isDryRun()) return tasks;
+  const now = await probeAgain(full.map(({ name }) => name));
+  return tasks.map((task) => ({ ...task, facts: now.get(task.name) ?? task.facts }));
+}
+
 /** Checks the fleet, prints the recap, and returns the stack's outputs. */
 export async function report(
   start: RunStart,
   features: Features,
   end: FleetEnd,
-  noContact?: NoContact,
+  noContact: NoContact | undefined,
+  probeAgain: ProbeAgain,
 ): Promise<CommonOutputs> {
   const { config, plan, inventory, previous, now } = start;
   const { outcomes, tasks } = end;
@@ -67,6 +86,7 @@ export async function report(
   const { leader, reason } = await leaderAfter(start, end, noContact);
   const checkNotices = await networkNotices(start, end, failedChecks, !reason && !noContact);
   if (reason !== undefined) checkNotices.push(notice(NO_SINGLE_LEADER, reason));
+  const ofStorage = storageNotices(await withPresentStorage([...tasks.values()], probeAgain));
   const times = runProgress.end();
   const specs = [...tasks.values()].map(({ prepare, activate }) => ({
     prepare: prepare.spec,
@@ -77,7 +97,7 @@ export async function report(
     ...start.partial.reasons().map((text) => notice(PARTIAL_RUN, text)),
     ...fatalCommandWarnings(specs).map((text) => notice(FATAL_NAME, text)),
   ];
-  const notices = [...features.notices(), ...storageNotices(tasks.values()), ...setupNotices];
+  const notices = [...features.notices(), ...ofStorage, ...setupNotices];
   const alive = config.probe && !noContact ? votersAlive(plan.voters, end) : undefined;
   // All of these count for the run's light. Only `notices` also go into the recap's lists of notes and next steps.
   const allNotices = [
@@ -147,8 +167,11 @@ export async function report(
   const last = readState(config.scope.lastOutputs, "recap").recap;
   const standing = findStanding(recap, notesAndNotices, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
-  const leftovers = recap.isUninstall ? notices.filter(({ leftover }) => leftover) : undefined;
-  writeRecap({ ...whole, ...forDeploy(end, notices, wanted), leftovers }, outputs, start);
+  const forDestroy = recap.isUninstall && {
+    leftovers: notices.filter(({ leftover }) => leftover),
+    goneResources: [...stackRun().goneResources],
+  };
+  writeRecap({ ...whole, ...forDeploy(end, notices, wanted), ...forDestroy }, outputs, start);
   // The preview inside `up` must not fail, because `up` may be what repairs the fleet. Our commands judge the recap.
   if (planned && failsPreview(recap) && isPlainPreview()) failRun();
   return outputs;

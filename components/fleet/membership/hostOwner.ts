@@ -48,7 +48,11 @@ export function otherStackOn(facts: Facts, { fleetId, stacks }: HostOwner): stri
 function otherOwnerOf(facts: Facts, owner: HostOwner): string | undefined {
   const fleetId = facts.fleetId ?? undefined;
   const isFree = fleetId === undefined && facts.release.current === null && !stackOn(facts);
-  if (!isFree && fleetId !== owner.fleetId) return describeFleet(fleetId);
+  if (!isFree && fleetId !== owner.fleetId) {
+    const id = fleetId === undefined ? "no p2p:fleetId" : `the p2p:fleetId ${fleetId}`;
+    const name = stackOn(facts);
+    return name === undefined ? describeFleet(fleetId) : `the stack ${name}, which has ${id}`;
+  }
   const stack = otherStackOn(facts, owner);
   return stack && `the stack ${stack}`;
 }
@@ -58,7 +62,7 @@ function asOwnHost(probe: ProbeResult, owner: HostOwner): ProbeResult {
   if (!("facts" in probe) || !probe.facts?.elevated) return probe;
   const other = otherOwnerOf(probe.facts, owner);
   if (other === undefined) return probe;
-  const reason = `it belongs to ${other}; ${CLAIM_HOSTS}=true takes it from there`;
+  const reason = `it belongs to ${other}`;
   return { ...probe, class: "degraded", facts: null, hasOtherOwner: true, reason };
 }
 
@@ -86,6 +90,6 @@ export function whyNotFirstRun(
   return (
     `this stack's first run is held, and nothing was changed: the stack ${stacks} has ${hosts}. ` +
     "A second fleet needs an inventory with other machines, and an ID of its own: pulumi config set p2p:fleetId NAME. " +
-    `If this stack replaces that one, run once with ${CLAIM_HOSTS}=true`
+    `If this stack replaces that one, run up once with ${CLAIM_HOSTS}=true`
   );
 }

@@ -68,6 +68,8 @@ export interface RunRecap extends Recap {
   readonly pendingHosts?: readonly string[];
   /** The notices that name what an uninstall leaves. */
   readonly leftovers?: readonly Pick<Notice, "reason" | "leftover">[];
+  /** In an uninstall, the URNs of the resources in the state whose objects no longer exist. */
+  readonly goneResources?: readonly string[];
   /** Says what `up` would do. Only a preview has it. */
   readonly plan?: ChangePlan;
   /** Where the time went. Only an update that had work on a host has it. */

@@ -29,6 +29,8 @@ interface StackRun {
   hasFailed: boolean;
   /** Says what has failed outside the hosts, such as a call of an API. */
   readonly failures: Set<string>;
+  /** The URNs of the resources in the state whose objects were found deleted. */
+  readonly goneResources: Set<string>;
   hasOwnWork: boolean;
   state?: Promise<StackResources>;
   command?: EngineCommand;
@@ -48,6 +50,7 @@ export function stackRun(): StackRun {
     callsFunction: false,
     hasFailed: false,
     failures: new Set<string>(),
+    goneResources: new Set<string>(),
     hasOwnWork: false,
   };
   if (stack) runs.set(stack, run);

@@ -50,3 +50,7 @@ export function findStorageProblem(
   const problem = storage.find((one) => one.cause === cause && !one.isArchive);
   return problem && describeStorage(problem);
 }
+
+/** Returns whether deleting files on a disk that the daemon uses would mend the fault. */
+export const lacksSpace = ({ cause, isArchive }: StorageProblem): boolean =>
+  !isArchive && ["full", "over-quota", "no-inodes"].includes(cause);

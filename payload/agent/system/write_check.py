@@ -39,7 +39,7 @@ def marked_cause(name: str) -> str | None:
 
 
 def try_write(folder: str) -> str | None:
-    """Writes and removes a test file. Returns the cause if that fails for lack of space."""
+    """Writes and removes a test file. Returns the cause if a hidden limit refuses that."""
     path = os.path.join(folder, TRIAL_FILE)
     try:
         handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW, 0o600)
@@ -52,7 +52,10 @@ def try_write(folder: str) -> str | None:
         finally:
             os.unlink(path)
     except OSError as error:
-        return CAUSES.get(error.errno or 0)
+        # A disk that reports no free space needs no marker, which would outlast the fault.
+        usage = os.statvfs(folder)
+        is_visible = 0 <= usage.f_bavail * usage.f_frsize < TRIAL_BYTES and usage.f_blocks > 0
+        return None if is_visible and error.errno == errno.ENOSPC else CAUSES.get(error.errno or 0)
     return None
 
 

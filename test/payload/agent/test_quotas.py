@@ -38,6 +38,13 @@ class Volume(unittest.TestCase):
         ]:
             self.assertEqual((self.write(code, call), self.causes()), (1, causes))
 
+    def test_a_disk_that_was_plainly_full_is_in_order_as_soon_as_it_has_room(self):
+        full = os.statvfs_result((4096, 4096, 10**6, 0, 0, 1000, 900, 900, 0, 255))
+        with mock.patch("os.statvfs", return_value=full):
+            self.write(errno.ENOSPC)
+            self.assertEqual(set(self.causes()), {"full"})
+        self.assertEqual(self.causes(), [])
+
     def test_a_refusal_counts_only_while_it_is_renewed(self):
         self.write(errno.EDQUOT)
         for mark in os.scandir(self.marks):

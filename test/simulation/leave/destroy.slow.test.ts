@@ -149,3 +149,35 @@ it("names what a killed run has made, and no state has", async () => {
   for (const thing of left) expect(ending).toContain(thing.replace(/^\S+ /, ""));
   expect(ending).toMatch(/delete its tests.*fleet orphans --remove/s);
 });
+
+it("lists no name that a red run has deleted, and that run does not deny the deletion", async () => {
+  const names = () =>
+    [...project.world.cloudflare.account.records.values()].map(({ name }) => name);
+  const listed = async () =>
+    (JSON.parse((await project.destroy(["--dry-run", "--json"])).stdout) as { dnsNames: string[] })
+      .dnsNames;
+  const count = names().length;
+  project.prod.edit("c4", { status: "retired" });
+  project.prod.hosts.faults.set("h1", "stopped");
+  project.prod.hosts.faults.set("w2", "off");
+  project.machine("c3").isOn = project.machine("w2").isOn = false;
+  const { isFailed, lines } = await project.run("up");
+  expect([isFailed, names().length]).toEqual([true, count - 1]);
+  expect(lines.join(" ")).not.toMatch(/nothing is deleted/);
+  expect(await listed()).toEqual(names().sort());
+  project.prod.hosts.faults.clear();
+  project.machine("c3").isOn = project.machine("w2").isOn = true;
+  await project.run("up");
+  expect(await listed()).toEqual(names().sort());
+});
+
+it("asks to remove a host of another stack from the inventory, and names no flag that it lacks", async () => {
+  const { host } = project.machine("w2");
+  host.prepared &&= { ...host.prepared, stack: "live" };
+  const { code, stdout, stderr } = await project.destroy(["--yes"]);
+  expect([code, stdout]).toEqual([
+    1,
+    expect.stringMatching(/w2: it belongs to the stack live\n.*1\. Remove w2 from this/s),
+  ]);
+  expect(stdout + stderr).not.toMatch(/claim.hosts/i);
+});

@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { resourcesOf } from "../../../fleet/common/placement";
-import { isRefreshing, stackState } from "../../../fleet/resources/stackRun";
+import { isRefreshing, stackRun, stackState } from "../../../fleet/resources/stackRun";
 import { type Scope, TOP_LEVEL } from "../../../fleet/run/fleetConfig";
 import {
   forgottenName,
@@ -39,6 +39,7 @@ export async function forget(
   // registration for a new object.
   const wasRefreshed = isRefreshing();
   const deleted = objects.gone();
+  for (const { urn } of deleted) stackRun().goneResources.add(urn);
   const entriesToForget = wasRefreshed
     ? passedOn.filter((one) => !deleted.includes(one))
     : [...new Set([...deleted, ...passedOn])];

@@ -39,6 +39,7 @@ export const FULL_DISK: SimulatedScenario = {
       on: ["w1"],
       facts: (facts) => ({
         ...inWork({ diskPercent: 100 })(facts),
+        ...inPaths({ troubles: [`events cannot be written: ${error}`] })(facts),
         storage: [{ mount: "/", cause: "full" }],
         transfers: { ...facts.transfers, copies },
       }),

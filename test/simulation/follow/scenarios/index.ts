@@ -6,6 +6,7 @@
 
 import { type TOPICS } from "../../../../cli/shared/health/concern";
 import { type SimulatedScenario } from "../world";
+import { OF_CAUSES } from "./causes";
 import { ENDINGS } from "./endings";
 import { OF_FLEET } from "./fleet";
 import { HOST_OBSTACLES, HOST_STATES } from "./hosts";
@@ -20,6 +21,7 @@ export const SCENARIOS: readonly SimulatedScenario[] = [
   ...ofKinds,
   ...OF_FLEET,
   ...OF_NETWORK,
+  ...OF_CAUSES,
   ...OF_REPAIR,
   ...ENDINGS,
 ];
@@ -29,6 +31,8 @@ export const BY_TOPIC: Readonly<Record<(typeof TOPICS)[number], string>> = {
   state: "a worker is switched off",
   disk: "a worker's disk is full",
   obstacle: "a worker's memory is nearly used up",
+  certificate: "a worker's certificate is empty",
+  forwarder: "a worker's forwarder does not answer",
   training: "a training hangs, and holds up its worker's switch",
   code: "a worker has missed a deploy",
   upkeep: "unit-edited",

@@ -8,7 +8,7 @@ import { ALL, healed, showing, typeAll } from "./parts";
 
 const NO_PATH = { active: null, up: [], down: { direct: "connection refused" }, daemon: null };
 
-const missing = (leader: string) => (facts: Facts) =>
+export const missing = (leader: string) => (facts: Facts) =>
   inPaths({
     watched: { ...facts.paths?.watched, [leader]: NO_PATH },
     cutOff: [leader],

@@ -1,0 +1,34 @@
+/** Finds the hosts that their peers refuse because of their certificates, which a run repairs. Pure. */
+
+import { isAffected } from "../../../components/fleet/checks/leaderContact";
+import { factsOf } from "../../../components/fleet/conditions/commandDecision";
+import { type FleetObservation } from "./explain";
+import { type HostStatus } from "./fleetStatus";
+
+/** Says what is wrong with a host's certificate, or returns undefined if nothing is known to be. */
+export function certificateFault(
+  { host, state, paths }: HostStatus,
+  { status: { identity, lostContact }, probes }: Omit<FleetObservation, "facts">,
+): string | undefined {
+  const own = factsOf(probes.get(host))?.paths?.identity;
+  if (own?.ready === false)
+    return `its certificate cannot be used, so it has no contact with other hosts${own.problem ? `: ${own.problem}` : ""}`;
+  // After a new secret, a host that has missed the run finds its old certificate in its old list, and sees no fault.
+  const isAlone =
+    state === "ISOLATED" ||
+    paths?.verdict === "cut off" ||
+    (lostContact !== undefined && isAffected(host, lostContact));
+  const reachesNobody = Object.values(paths?.peers ?? {}).every((path) => path === null);
+  return isAlone && reachesNobody && identity?.outdated.includes(host)
+    ? "it reaches no voter, and has missed a run: its list of nodes is out of date, and after a new p2p:identitySecret so is its certificate"
+    : undefined;
+}
+
+/** Returns those of the hosts whose certificates are at fault. */
+export const withBadCertificate = (
+  names: readonly string[],
+  observation: Omit<FleetObservation, "facts">,
+): string[] =>
+  observation.status.hosts.flatMap((one) =>
+    names.includes(one.host) && certificateFault(one, observation) ? one.host : [],
+  );
