@@ -5,6 +5,7 @@ import { confirmationFeature } from "../features/confirmation/feature";
 import { copiesFeature } from "../features/copies/feature";
 import { standbyFeature } from "../features/copies/standby/feature";
 import { transfersFeature } from "../features/copies/transfers/feature";
+import { clusterTokenFeature } from "../features/credentials/clusterToken/feature";
 import { providerAccessFeature } from "../features/credentials/providerAccess/feature";
 import { renewalsFeature } from "../features/credentials/renewals/feature";
 import { urlCredentialsFeature } from "../features/credentials/urlCredentials/feature";
@@ -84,6 +85,7 @@ export const FEATURES: readonly Feature[] = [
   departuresFeature,
   gpuFeature,
   renewalsFeature,
+  clusterTokenFeature,
   repairEndFeature,
   // A self-managed host's install folder contains what all earlier features add to it.
   selfManagedFeature,

@@ -20,14 +20,28 @@ async function withToken(settings: object = {}): Promise<void> {
   stack.settings["clusterToken"] = "a-planted-token";
 }
 
-it("is required once every host has it", async () => {
+it("is required on every host that answers", async () => {
   await withToken();
-  stack.hosts.withoutSsh.add("h3");
+  stack.edit("w4", {});
+  stack.hosts.withoutSsh.add("w4");
   await stack.up();
-  expect(requiring()).toEqual([]);
+  expect(requiring()).toEqual(HOSTS);
   stack.hosts.withoutSsh.clear();
   await stack.up();
-  expect([requiring(), await stack.pending()]).toEqual([HOSTS, []]);
+  expect([requiring(), await stack.pending()]).toEqual([[...HOSTS, "w4"], []]);
+});
+
+it("does not wait for a self-managed node that has fallen silent", async () => {
+  stack = new SimulatedStack(HOSTS);
+  stack.edit("mac", { p2p_managed: false });
+  await stack.up();
+  const mac = { active: "direct", up: ["direct"], down: {}, daemon: "up" };
+  stack.hosts.moreFacts = (_, { paths }) => ({ paths: paths && { ...paths, watched: { mac } } });
+  await stack.up();
+  mac.up = [];
+  stack.settings["clusterToken"] = "a-planted-token";
+  await stack.up();
+  expect(requiring()).toEqual(HOSTS);
 });
 
 it("is not required without forwarders, nor in the run that brings them", async () => {

@@ -188,13 +188,14 @@ describe("the cluster token", () => {
     expect(await stack.pending()).toEqual([]);
   });
 
-  it("is not rotated while a host is unreachable: no daemon restarts, and the host is named", async () => {
-    await install({ clusterToken: "first-token", requireAuth: true }, VOTERS);
+  it("is not rotated without forwarders while a host is unreachable, and the host is named", async () => {
+    await install({ ...NO_FORWARDERS, clusterToken: "first-token", requireAuth: true }, VOTERS);
     stack.hosts.faults.set("h3", "no SSH");
     stack.settings["clusterToken"] = "second-token";
     const { said } = await stack.up();
     expect(said).toContain("p2p:requireAuth waits for hosts that do not have the token yet: h3");
     expect(said).toContain(TOKEN_MISSING);
+    expect(said).toContain("the old cluster token still works on: h1, h2, h3");
     expect([started(), required()]).toEqual([[], each("first-token")]);
     stack.hosts.faults.clear();
     await stack.up();

@@ -1,4 +1,4 @@
-/** Decides which cluster token each daemon has to require: none before every host has the token's file. */
+/** Decides which cluster token each daemon has to require: at once with forwarders, else once every host has its file. */
 
 export interface TokenHolder {
   readonly name: string;
@@ -26,11 +26,23 @@ export interface TokenDecision {
   readonly withoutForwarder: readonly string[];
 }
 
+export interface TokenRules {
+  /** The first token waits for every host, because a silent one may have no forwarder. @default false */
+  readonly firstWaitsForAll?: boolean;
+  /** The run may finish a switch that most voters have made, but begins none. @default false */
+  readonly beginsNothing?: boolean;
+}
+
 /**
- * Decides on a switch of the token. It begins when every host can have the token, so that afterwards all have the same.
+ * Decides on a switch of the token. With forwarders, each host adds its own token, so no host waits for another.
+ * Without them, the switch begins when every host can have the token.
  * @param wanted digest of the token that daemons have to require; null: none
  */
-export function decideToken(wanted: string | null, hosts: readonly TokenHolder[]): TokenDecision {
+export function decideToken(
+  wanted: string | null,
+  hosts: readonly TokenHolder[],
+  { firstWaitsForAll = false, beginsNothing = false }: TokenRules = {},
+): TokenDecision {
   const running = hosts.filter(({ requires }) => requires !== undefined);
   const voters = running.filter(({ isWorker }) => !isWorker);
   const deciding = voters.length > 0 ? voters : running;
@@ -43,10 +55,11 @@ export function decideToken(wanted: string | null, hosts: readonly TokenHolder[]
   // An earlier run was interrupted while all daemons changed at once: hosts that had changed no longer have the old
   // token.
   const isHalfway = areApart && voters.some(({ requires }) => requires === wanted);
-  const hasBegun = wanted === null || wanted === common || isHalfway;
-  const missing = hasBegun ? [] : names(hosts.filter(({ canHave }) => !canHave));
+  const hasBegun = wanted === common || isHalfway;
+  const waitsForAll = wanted !== null && !hasBegun && (areApart || (firstWaitsForAll && !common));
+  const missing = waitsForAll ? names(hosts.filter(({ canHave }) => !canHave)) : [];
   const requiredOf = ({ requires, canHave }: TokenHolder): string | null => {
-    if (missing.length === 0) return wanted;
+    if (missing.length === 0 && (hasBegun || !beginsNothing)) return wanted;
     // A worker that has changed ahead of the voters cannot return to a token that it no longer has.
     if (requires === wanted && common !== null) return wanted;
     // With forwarders, hosts with the old and the new token can still talk to each other after an interrupted switch.

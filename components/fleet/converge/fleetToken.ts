@@ -13,9 +13,13 @@ import { factsOf } from "../conditions/commandDecision";
 import { ConfigError } from "../resources/config";
 import { warn } from "../resources/previewLog";
 import { keyedSecret } from "../resources/secretText";
+import { wasDeployed } from "../run/dropped";
 import { type FleetConfig } from "../run/fleetConfig";
 import { type HostGoal, type GoalOptions, rebuildGoals } from "../run/goals";
 import { listenOf } from "../run/warnings";
+import { isUnattended } from "../settings/unattended";
+import { readState } from "../state/read";
+import { isSeenAlive } from "../voters/quorum";
 import { voterFactsOf } from "../voters/voterFacts";
 
 /**
@@ -56,7 +60,7 @@ export interface SettledToken {
 export const TOKEN_MISSING =
   "this host does not have the cluster token yet, so p2p:requireAuth waits for it";
 
-/** Adds the wanted token to every host's goal, if the whole fleet can have it. */
+/** Adds the wanted token to every host's goal, unless the switch has to wait. */
 export function settleToken(
   goals: readonly HostGoal[],
   probes: ReadonlyMap<string, ProbeResult>,
@@ -74,12 +78,18 @@ export function settleToken(
     isWorker: !voters.has(holder.name),
   }));
   const isDefault = configured !== null && config.isAuthByDefault;
-  const unforwarded = isDefault ? wouldBeCutOff(holders, probes, plan) : [];
+  const unforwarded = isDefault ? wouldBeCutOff(holders, probes, plan, config) : [];
   if (unforwarded.length > 0)
     warn(
       `p2p:clusterToken is required only once every node has a forwarder; none is seen yet on ${unforwarded.join(", ")}`,
     );
-  const decision = decideToken(unforwarded.length > 0 ? null : configured, holders);
+  const wanted = unforwarded.length > 0 ? null : configured;
+  const decision = decideToken(wanted, holders, {
+    firstWaitsForAll: config.paths === null || config.takeover,
+    // A pass of repair only finishes the switch that a person's run has begun.
+    beginsNothing:
+      isUnattended() && readState(config.scope.lastOutputs, "token").token?.digest !== wanted,
+  });
   for (const note of tokenNotes(decision, config)) warn(note);
   const atOnce = decision.change === "at once";
   const { required, missing } = decision;
@@ -101,6 +111,7 @@ function wouldBeCutOff(
   holders: readonly TokenHolder[],
   probes: ReadonlyMap<string, ProbeResult>,
   plan: FleetPlan,
+  { takeover, scope }: GoalOptions["config"],
 ): string[] {
   const voters = holders.filter(({ isWorker, requires }) => !isWorker && requires !== undefined);
   const deciding = voters.length > 0 ? voters : holders;
@@ -111,7 +122,14 @@ function wouldBeCutOff(
   );
   const isHeard = (node: string): boolean =>
     deciding.some(({ name }) => factsOf(probes.get(name))?.paths?.watched[node]?.up.length);
-  const members = selfManagedHosts(plan).filter(({ name }) => !isHeard(name));
+  const { hosts = {} } = readState(scope.lastOutputs, "hosts");
+  const seen = new Map(deciding.map(({ name }) => [name, factsOf(probes.get(name))]));
+  // Only during a takeover may a node that has fallen silent return without a forwarder.
+  const hasFallenSilent = (node: string): boolean =>
+    !takeover && wasDeployed(hosts[node]) && !isSeenAlive(node, seen);
+  const members = selfManagedHosts(plan).filter(
+    ({ name }) => !isHeard(name) && !hasFallenSilent(name),
+  );
   return [...managed, ...members].map(({ name }) => name).sort();
 }
 

@@ -160,7 +160,7 @@ export const SETTINGS = z.object({
   }),
   requireAuth: optionalFlag().meta({
     description:
-      "Make the daemons require `p2p:clusterToken`, as soon as the token can be delivered to every deployed host.",
+      "Make the daemons require `p2p:clusterToken`. Without forwarders, this waits until every deployed host can get it.",
     unset: "`true` once every node has a forwarder",
   }),
   firewall: firewall.meta({

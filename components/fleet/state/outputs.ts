@@ -16,6 +16,7 @@ import { recap } from "./recap";
 import { repairState } from "./repair";
 import { standbyState } from "./standby";
 import { tailnetState } from "./tailnet";
+import { tokenState } from "./token";
 import { tunnelState } from "./tunnels";
 import { verdictsState } from "./verdicts";
 
@@ -81,6 +82,7 @@ const OPTIONAL = {
     "packed",
     "expendable",
   ),
+  token: output("Which cluster token the daemons require.", tokenState, "packed", "expendable"),
   writtenBy: output("The last run's version and storage format.", writtenBySchema, "expendable"),
   stateFormat: output("Present if all hosts share one parent component.", z.literal(2), "printed"),
   sshHosts: output("Each host's `ssh_host`, so that a run notices a move.", byName(text), "packed"),

@@ -2,6 +2,7 @@ import {
   decideToken,
   type TokenDecision,
   type TokenHolder,
+  type TokenRules,
 } from "../../../components/fleet/common/token";
 
 const host = (
@@ -14,8 +15,8 @@ const lending = (name: string, canHave: boolean, requires: string | null): Token
   host(name, canHave, requires, true);
 
 /** The decision with the hosts' tokens as one object. */
-const decide = (wanted: string | null, hosts: readonly TokenHolder[]) => {
-  const { required, ...rest }: TokenDecision = decideToken(wanted, hosts);
+const decide = (wanted: string | null, hosts: readonly TokenHolder[], rules?: TokenRules) => {
+  const { required, ...rest }: TokenDecision = decideToken(wanted, hosts, rules);
   return { ...rest, required: Object.fromEntries(required) };
 };
 
@@ -144,13 +145,32 @@ describe("decideToken with forwarders that add the token", () => {
     });
   });
 
-  it("restarts no daemon while a host cannot get the token, in either direction", () => {
-    const fleet = [lending("a", true, "new"), lending("b", true, "old"), lending("c", true, "old")];
-    expect(decide("new", [...fleet, host("d", false), host("e", true)])).toEqual({
-      required: { a: "new", b: "old", c: "old", d: "old", e: "new" },
-      missing: ["d"],
+  it("waits for no host that cannot get the token", () => {
+    const fleet = [lending("a", true, "old"), lending("b", true, "old"), host("c", false)];
+    expect(decide("new", fleet, { firstWaitsForAll: true })).toMatchObject({
+      required: { a: "new", b: "new" },
+      missing: [],
+      change: "waves",
+    });
+  });
+
+  it("lets only the first token wait, if a silent host may lack a forwarder", () => {
+    const fleet = [lending("a", true, null), host("c", false)];
+    expect(decide("new", fleet).missing).toEqual([]);
+    expect(decide("new", fleet, { firstWaitsForAll: true }).missing).toEqual(["c"]);
+  });
+
+  it("begins no switch in a pass of repair, but finishes one", () => {
+    const [rules, ahead] = [{ beginsNothing: true }, lending("a", true, "new")];
+    const behind = lending("c", true, "old");
+    expect(decide("new", [ahead, lending("b", true, "old"), behind], rules)).toMatchObject({
+      required: { a: "new", b: "old", c: "old" },
       change: "none",
-      withoutForwarder: [],
+    });
+    expect(decide("new", [ahead, lending("b", true, "new"), behind], rules).required).toEqual({
+      a: "new",
+      b: "new",
+      c: "new",
     });
   });
 });

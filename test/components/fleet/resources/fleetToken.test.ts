@@ -130,7 +130,7 @@ describe("the warning about a switch of the token", () => {
   });
 
   it("names the hosts that delay the switch", () => {
-    const decision = decideToken("new", [host("a", true), host("b", true, false)]);
+    const decision = decideToken("new", [host("a", false), host("b", true, false)]);
     expect(tokenNotes(decision, on)).toEqual([
       "p2p:requireAuth waits for hosts that do not have the token yet: b",
     ]);
