@@ -7,7 +7,7 @@
 #   npx fleet trust --all
 #   pulumi preview
 #   pulumi up --suppress-outputs
-# Until the stack is created, `fleet init` adds the daemon's commit and the training loop to this file.
+# Until the stack is created, `fleet init` adds the daemon's commit, the training loop and its packages to this file.
 # Rented containers need --tailnet, or --zone with --account. If your daemons run already, see docs/start/takeover.md.
 config:
   # Joins every host to your tailnet, each with an auth key of its own (docs/network/tailnet.md).

@@ -33,7 +33,9 @@ export async function awaitsItsStack(file: string, stack: string): Promise<boole
  */
 export function addNewSettings(file: string, given: GivenSettings, hasTailnet: boolean): string[] {
   const before = readFileSync(file, "utf8");
-  const added = newStackSettings(given).filter(({ name }) => !hasSetting(before, name));
+  // The packages come with the training loop, so a stack that has its own p2p:ringrift gets none.
+  const wanted = hasSetting(before, "ringrift") ? { ...given, requirements: undefined } : given;
+  const added = newStackSettings(wanted).filter(({ name }) => !hasSetting(before, name));
   const names = added.map(({ name }) => name);
   const blocks = added.map(({ text }) => `${text}\n`).join("");
   const after = [...names, ...(hasTailnet ? ["tailnet"] : [])]

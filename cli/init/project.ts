@@ -17,6 +17,8 @@ export interface NewProject extends Partial<NewFleet> {
   readonly source: Source | undefined;
   /** The value of `p2p:ringrift`. */
   readonly ringrift: unknown;
+  /** The value of `p2p:requirements`. @default none */
+  readonly requirements?: readonly string[];
   /** The values of `p2p:cloudflare` and `p2p:mirror`. @default none */
   readonly network?: { readonly cloudflare?: unknown; readonly mirror?: unknown };
   /** Package specifier for npm. */
@@ -63,7 +65,11 @@ runtime:
     [main, `${PROGRAM}\n`],
     [
       stackFile,
-      renderStackFile(stack, { fleetId, source, ringrift, ...project.network }, inventoryFile),
+      renderStackFile(
+        stack,
+        { fleetId, source, ringrift, requirements: project.requirements, ...project.network },
+        inventoryFile,
+      ),
     ],
     [inventoryFile, inventory],
     [".gitignore", "node_modules/\n"],

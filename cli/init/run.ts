@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { commandLine } from "../../components/fleet/next/commandLine";
+import { RINGRIFT_PACKAGES } from "../../components/ringrift/packages";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { shellWord } from "../../hosts/shellWord";
 import { type ImportedHost } from "../shared/importers/importedHost";
@@ -69,6 +70,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const dependency = specOf(before, PACKAGE) ?? dependencyFor(installation(), folder);
   const mayBeRunning = options.takeover ?? existsSync(join(folder, inventoryFile));
   const ringrift = mayBeRunning ? undefined : true;
+  const requirements = ringrift && source ? RINGRIFT_PACKAGES : undefined;
   const project = projectFiles({
     name: newProjectName(folder, stack),
     stack,
@@ -76,6 +78,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     inventory: inventory.text,
     source,
     ringrift,
+    requirements,
     network: network.settings,
     dependency,
     isModule: before?.type === "module",
@@ -88,7 +91,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const main = mainFile(before?.type === "module");
   const all = new Map([...project, ...workflow.files]);
   const files = isClone ? forClone(all, main) : all;
-  const chosen = { source, ringrift, ...network.settings };
+  const chosen = { source, ringrift, requirements, ...network.settings };
   const added = completesFile ? addNewSettings(stackPath, chosen, options.tailnet === true) : [];
   const isCompleted = added.length > 0;
   const written = [...files]

@@ -7,16 +7,18 @@ const MEANINGS = {
   fleetId: "Keeps this fleet's hosts, tags and DNS names apart from those of your other stacks.",
   source: "The code that every host runs. `npx fleet deploy` changes the commit.",
   ringrift: "Runs RingRift's training loop on the leader.",
+  requirements: "Python packages for jobs and the loop. A host keeps the torch that it has.",
   cloudflare: "Gives every host a tunnel, and a DNS name in this zone.",
   mirror: "Hosts download tailscale and cloudflared from here.",
 };
 
-const OPTIONAL = `  # To set one of these, remove its comment sign. The values are the defaults.
+const OPTIONAL = "  # To set one of these, remove its comment sign. The values are the defaults.\n";
 
-  # Python packages for jobs, as a list or a requirements file. Training needs torch.
+const NO_REQUIREMENTS = `  # Python packages for jobs, as a list or a requirements file. docs/operate/jobs.md has RingRift's.
   # p2p:requirements: []
+`;
 
-  # Environment variables of every daemon and its jobs.
+const OTHERS = `  # Environment variables of every daemon and its jobs.
   # p2p:env: {}
 
   # How many hosts may be unreachable, and how many may fail, before a run is red.
@@ -63,6 +65,8 @@ export function renderStackFile(
     "config:",
     ...newStackSettings(given).map(({ text }) => text),
     OPTIONAL,
+    ...(given.requirements ? [] : [NO_REQUIREMENTS]),
+    OTHERS,
     "  # Path of the inventory, relative to this folder.",
     renderSetting("inventory", inventoryFile),
     "",

@@ -15,6 +15,7 @@ import { inventoryPage } from "./pages/inventory";
 import { inventorySchema } from "./pages/inventorySchema";
 import { metricsList } from "./pages/metrics";
 import { outputLists, stackSchema } from "./pages/outputs";
+import { withPackages } from "./pages/packages";
 import { publicPage } from "./pages/public";
 import { reasonsPage } from "./pages/reasons";
 import { groupTable, settingsTable, withConfigSection } from "./pages/settings";
@@ -30,6 +31,7 @@ const FILES: Readonly<Record<string, (current: string) => string>> = {
   "bin/settings.d.ts": settingTypes,
   "docs/reference/settings.md": withTables,
   "docs/reference/standby.md": withTables,
+  "docs/operate/jobs.md": withPackages,
   "docs/reference/inventory.md": inventoryPage,
   "docs/reference/inventory.schema.json": inventorySchema,
   "docs/reference/stack.schema.json": stackSchema,

@@ -15,6 +15,7 @@ import { parse } from "yaml";
 import { dependencyFor, projectAround, whyNotInCi } from "../../cli/init/dependency";
 import { firstInventory } from "../../cli/init/inventory";
 import { nextCommands } from "../../cli/init/next";
+import { RINGRIFT_PACKAGES } from "../../components/ringrift/packages";
 import { findSource } from "../../cli/init/source";
 import { loadInventory } from "../../hosts/inventory";
 import { dependencies } from "../../package.json";
@@ -237,6 +238,24 @@ describe("fleet init", () => {
     expect(parse(read("team/Pulumi.prod.yaml"))).toMatchObject({
       config: { "p2p:source": { repository: "nowhere", commit: first } },
     });
+  });
+
+  it("writes the manual's packages only where it has the code and turns on the loop", async () => {
+    const page = readFileSync(join(__dirname, "../../docs/operate/jobs.md"), "utf8");
+    const manual = parse(/packages -->\s*```yaml\n([^`]*)/.exec(page)?.[1] ?? "") as object;
+    const source = ["--repository", "nowhere", "--commit", "a".repeat(40)];
+    const written = async (name: string, ...words: string[]): Promise<object> => {
+      await init(name, ...words);
+      const { config } = parse(read(`${name}/Pulumi.prod.yaml`), { version: "1.1" });
+      return { "p2p:requirements": config["p2p:requirements"] };
+    };
+    expect(manual).toEqual({ "p2p:requirements": RINGRIFT_PACKAGES });
+    expect(await written("new", ...source)).toEqual(manual);
+    expect(await written("no-code")).toEqual({});
+    mkdirSync(join(folder, "running"));
+    writeFileSync(join(folder, "running", "distributed_hosts.yaml"), "hosts: {}\n");
+    expect(await written("running", ...source)).toEqual({});
+    expect(RINGRIFT_PACKAGES.join(" ")).not.toMatch(/boto3|paramiko|pysyncobj|swim/);
   });
 
   it("has the package manager add the Pulumi SDK where only this package is installed", async () => {

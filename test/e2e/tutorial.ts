@@ -5,6 +5,7 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { RINGRIFT_PACKAGES } from "../../components/ringrift/packages";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";
@@ -18,6 +19,18 @@ import { Receiver } from "./receiver";
 export const HUBS = ["hub-1", "hub-2", "hub-3"];
 export const RENTED = "vast-4711003";
 const CODE = "/root/ringrift/ai-service";
+
+/** The lab's index has no torch, so the hosts claim to have the packages that `fleet init` lists. */
+const AS_AN_IMAGE = `python3 - <<'END'
+import importlib.metadata, pathlib, site
+have = {one.name.lower().replace("-", "_") for one in importlib.metadata.distributions()}
+for name in ${JSON.stringify(RINGRIFT_PACKAGES.map((line) => /^[\w-]+/.exec(line)?.[0]))}:
+    key = name.lower().replace("-", "_")
+    if key not in have:
+        folder = pathlib.Path(site.getsitepackages()[0], key + "-99.dist-info")
+        folder.mkdir(parents=True)
+        (folder / "METADATA").write_text(f"Metadata-Version: 2.1\\nName: {name}\\nVersion: 99\\n")
+END`;
 
 /** Boots machines; the last octet of their addresses counts from 11. */
 function boot(folder: string, names: readonly string[], hasServices: boolean): Promise<LabFleet> {
@@ -79,7 +92,7 @@ export class Tutorial {
       join(fleet.lab.directory.mirror(), "RingRift.git"),
     );
     reader.replacements["https://HOST/RingRift.git"] = `${MIRROR.replace(/\/$/, "")}/RingRift.git`;
-    for (const name of hosts) await fleet.on(name, "rm -rf ~/ringrift");
+    for (const name of hosts) await fleet.on(name, `rm -rf ~/ringrift\n${AS_AN_IMAGE}`);
   }
 
   /** Points the reader's project at the lab's mirror and tailnet. */

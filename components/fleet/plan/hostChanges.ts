@@ -10,6 +10,7 @@ import { CLUSTER_TOKEN, SECRET_ENV } from "../../host/names";
 import { bringsNewCode } from "../../host/restart";
 import { shownName, teamName } from "../../host/serviceNames";
 import { type RenderedService } from "../../host/spec";
+import { namesTorch } from "../../ringrift/packages";
 import { type Change, type Section } from "../common/planTypes";
 import { hold } from "../conditions/hold";
 import { LIMITED } from "../conditions/probe";
@@ -68,7 +69,7 @@ export function hostChanges(task: Task, facts: Facts, reading: HostReading): Hos
     return {};
   const summaryIn = (section: Section): Change[] =>
     section === sectionOf(task)
-      ? [{ text: summaryOf(task), short: shortSummary(task, reading) }]
+      ? [{ text: summaryOf(task), short: shortSummary(task, reading) }, ...download(task, facts)]
       : [];
   const deleted = driftOf(prepare, secrets, activate)
     .filter((drift) => isDeletion(drift) && !hasSuccessor(drift, task))
@@ -102,6 +103,15 @@ export function firstChanges({ prepare, activate }: Task, facts: Facts, plan: Fl
 export function sectionOf(task: Task): Section {
   if (!restarts(task)) return "inPlace";
   return changeOf(task, true).scope === "first" ? "installs" : "restarts";
+}
+
+/** Announces torch's download. Before the first installation, no probe knows whether the host's Python has it. */
+function download({ prepare }: Task, { jobs, release }: Facts): Change[] {
+  const asked = prepare.spec.state === "present" ? prepare.spec.python.requirements : undefined;
+  const builds = isNeeded(prepare) && (release.current === null || jobs.changes.length > 0);
+  return builds && !jobs.hasTorch && asked && "list" in asked && namesTorch(asked.list)
+    ? [{ text: "hosts without torch download several gigabytes" }]
+    : [];
 }
 
 function tailnetLogin({ join }: Task, facts: Facts): Change[] {
