@@ -45,7 +45,7 @@ does not fit; others as for fleet lab.`;
 export function rehearseCommand(): Command {
   return labSubcommand("rehearse", "run the daemon and the training loop round on a small lab")
     .option("--checkout <folder>", "your own ai-service (default: the stand-in)")
-    .option("--python <folder>", "a venv or conda environment with torch and your packages")
+    .option("--python <folder>", "a venv or conda environment with the packages for jobs")
     .option("--edit", "make the edits for the clean-up and for long trainings in the lab's copy")
     .option("--patch", "only print the advised edits as a patch for git apply; needs no lab")
     .option("--rounds <count>", "how many models are trained", "1")

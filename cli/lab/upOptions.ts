@@ -45,7 +45,8 @@ export function labOptions(options: UpOptions): LabOptions {
     machines,
     checkout: checkout === undefined ? undefined : findAiService(checkout),
     python: options.python === undefined ? undefined : readPython(options.python),
-    requirements: checkout === undefined ? listed : withDaemonPackages(listed),
+    // The lab's wheels are for Debian's Python, so another environment has only what it brings.
+    requirements: checkout === undefined || options.python ? listed : withDaemonPackages(listed),
     paths: options.paths ?? !options.inUse,
     relay,
     inUse: options.inUse,

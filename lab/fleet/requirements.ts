@@ -7,7 +7,7 @@ import { LabError } from "./labError";
 import { normalizeProject } from "./packageServer";
 import { type Progress } from "./progress";
 
-/** The real daemon behaves differently without them, so a rehearsal always has them. */
+/** The real daemon behaves differently without them, so a lab on Debian's Python has them. */
 const DAEMON_PACKAGES: readonly string[] = ["pysyncobj", "paramiko", "numpy"];
 
 /** A name, then optional extras, versions and markers. No option, path or URL. */

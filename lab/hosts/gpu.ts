@@ -5,6 +5,8 @@ import { type Machine } from "./machine";
 
 /** A percentage in this file is the utilization of a host's GPUs; without it they are idle. */
 export const GPU_LOAD_FILE = "/run/lab-gpu-percent";
+/** This file replaces the version of the driver. */
+export const GPU_DRIVER_FILE = "/run/lab-gpu-driver";
 
 export function gpuFiles({ gpus = 0 }: Pick<Machine, "gpus">): HostFile[] {
   if (gpus === 0) return [];
@@ -32,7 +34,7 @@ for index in $(seq 0 ${gpus - 1}); do
       count) value=${gpus} ;;
       name | gpu_name) value=$name ;;
       uuid) value=$uuid ;;
-      driver_version) value=550.54.15 ;;
+      driver_version) value=$(cat ${GPU_DRIVER_FILE} 2>/dev/null || echo 550.54.15) ;;
       memory.total) value=24564$mib ;;
       memory.used) value=1$mib ;;
       memory.free) value=24563$mib ;;

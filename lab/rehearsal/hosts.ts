@@ -8,6 +8,7 @@ import { projectRoot } from "../../components/shared/projectRoot";
 import { type Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
 import { inCheckout } from "../fleet/onHosts";
+import { GPU_DRIVER_FILE } from "../hosts/gpu";
 import { type HostView, type Round, type Views } from "./links";
 import {
   API_CERTIFICATE,
@@ -107,6 +108,10 @@ async function onAll(lab: Lab, what: string, script: (host: string) => string): 
 
 export const startProviders = (lab: Lab): Promise<void> =>
   onAll(lab, "starting the providers' mocks", plantProviders);
+
+/** No torch can use an imitated GPU. A run checks torch only against a driver whose version it knows. */
+export const hideDrivers = (lab: Lab): Promise<void> =>
+  onAll(lab, "hiding the GPU's driver", () => `: > ${GPU_DRIVER_FILE}`);
 
 export function announce(lab: Lab, turn: Turn): Promise<void> {
   const file = `${HOST_FOLDER}/turn.json`;

@@ -8,10 +8,16 @@ import { projectRoot } from "../../components/shared/projectRoot";
 import { Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
 import { type Progress } from "../fleet/progress";
-import { withDaemonPackages } from "../fleet/requirements";
 import { type SharedPython } from "../fleet/sharedPython";
 import { applyEdits, findFaults, planEdits } from "./edits";
-import { addToCheckout, announce, ownFile, stackSettings, startProviders } from "./hosts";
+import {
+  addToCheckout,
+  announce,
+  hideDrivers,
+  ownFile,
+  stackSettings,
+  startProviders,
+} from "./hosts";
 import { describeFault, hasPassed, type Rehearsal, SMALLER } from "./report";
 import { configOf, Rounds } from "./rounds";
 
@@ -68,7 +74,6 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsal> {
     diskSize: DISK_MIB,
     inventory: ownFile("hosts.yaml"),
     machines: ownFile("machines.yaml"),
-    requirements: isReal ? withDaemonPackages([]) : [],
     settings: stackSettings(isReal),
     adjustCheckout: (copy) => {
       applyEdits(edits, copy);
@@ -78,6 +83,7 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsal> {
   if (options.keepsLab) lab.keep();
   try {
     await startProviders(lab);
+    await hideDrivers(lab);
     const config = configOf(isReal);
     await announce(lab, { round: 1, link: "games", config, dataBytes: 0, trainingSeconds });
     await options.deploy(lab);
