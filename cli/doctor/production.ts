@@ -12,7 +12,8 @@ import { whyNoStandby } from "../../components/fleet/settings/features/standby";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { type SecretName } from "../../components/fleet/settings/secrets";
 import { type PlainOutputs } from "../../components/fleet/state/outputs";
-import { NO_TORCH } from "../../components/host/notes/jobs";
+import { LACKS_PACKAGE } from "../../components/fleet/work/conditions";
+import { namesTorch, PACKAGE_LIST } from "../../components/ringrift/packages";
 import { hostList } from "../../components/shared/hostList";
 import { pathsTo } from "../../hosts/plan/addresses";
 import { cutOffByOutage, type Outage } from "../../hosts/plan/reach";
@@ -170,15 +171,13 @@ function torch(situation: ProductionStack): Check {
     failed(
       "torch",
       message,
-      `commit the list of ${PAGE}#3-torch, then: ${commands(situation, `${SET} p2p:requirements requirements-jobs.txt`, "fleet deploy")}`,
+      `copy the list of ${PACKAGE_LIST} into p2p:requirements, then: ${commands(situation, UP)}`,
     );
-  const notes = outputs.recap?.notes ?? [];
-  const without = notes.find(({ note }) => note === NO_TORCH.text)?.hosts;
-  if (without) return lacks(`the last up found none on ${hostList(without, SHOWN_HOSTS)}`);
+  if (outputs.recap?.conditions?.some(({ code }) => code === LACKS_PACKAGE.code))
+    return lacks("the last up found hosts that lack a package for their work");
   if (requirements && "file" in requirements)
     return ok("torch", `packages come from ${requirements.file}, which this check does not read`);
-  if (requirements?.list.some((one) => /^torch(?![\w.-])/i.test(one)))
-    return ok("torch", "it is in p2p:requirements");
+  if (namesTorch(requirements?.list ?? [])) return ok("torch", "it is in p2p:requirements");
   // The leader needs it for the training loop, also without a GPU.
   const bare = deployed(plan).filter(
     (host) => (host.trains === true || host.coordinator) && host.interpreter.origin === "system",

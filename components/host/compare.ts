@@ -81,7 +81,6 @@ export function factsRequest(
         ([name, value]) => name === "PATH" || value === "",
       ),
     ),
-    trains: prepare.python.trains ?? false,
     user: prepare.python.user,
     files: [...prepare.files, ...activate.release.files].map((file) => ({
       path: file.path,

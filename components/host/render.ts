@@ -1,5 +1,7 @@
 import { hasLogin } from "../../hosts/logins";
 import { renderNodeConf } from "../../hosts/plan/nodeConf";
+import { isLoop } from "./notes/loop";
+import { workNeeds } from "./workNeeds";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { findProvider } from "../../hosts/providers";
 import { sha256, shortDigest } from "./digest";
@@ -86,6 +88,7 @@ export function renderPrepare(plan: DeployHostPlan, options: RenderOptions): Pre
     manager === "own" ? { "supervisor.supervisord": "supervisor" } : {};
   const part = joinParts(options.parts ?? []);
   const source = options.source ?? null;
+  const runsLoop = (part.teamServices ?? []).some(({ program }) => isLoop(program.argv));
   return {
     state: "present",
     node: plan.name,
@@ -102,6 +105,7 @@ export function renderPrepare(plan: DeployHostPlan, options: RenderOptions): Pre
       ...(options.requirements ? { requirements: options.requirements } : {}),
       ...(plan.container ? { container: true } : {}),
       ...(plan.trains ? { trains: true } : {}),
+      needs: workNeeds(plan, runsLoop, { ...part.environment, ...plan.environment }),
     },
     aptMirror: options.aptMirror ?? null,
     files: [

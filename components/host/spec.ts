@@ -3,6 +3,7 @@
  * `activate` carry no secret, because a person reads their difference in a preview.
  */
 
+import { type Work, type WorkNeeds } from "../ringrift/packages";
 import { type Deploy } from "./facts/deploys";
 import { type CodeVerdict } from "./facts/verdicts";
 import { type ProxyRequest, type ProxySpec } from "./proxy";
@@ -53,8 +54,10 @@ export interface PythonSpec {
    * false
    */
   readonly container?: boolean;
-  /** True to report a missing torch. @default false */
+  /** True to prefer an image's interpreter that has torch. @default false */
   readonly trains?: boolean;
+  /** The packages to look for, by kind of work. @default none */
+  readonly needs?: Readonly<Partial<Record<Work, WorkNeeds>>>;
 }
 
 export interface SourceSpec {
@@ -416,8 +419,8 @@ export interface FactsRequest {
   readonly python?: PythonSpec;
   /** The daemon's `PATH`, and its empty variables, which withhold providers' keys. @default the installed release's */
   readonly daemonVariables?: Readonly<Record<string, string>>;
-  /** Look for torch. @default false */
-  readonly trains?: boolean;
+  /** For a probe without `python`: the packages to look for. The loop's count only while it runs. */
+  readonly needs?: PythonSpec["needs"];
   readonly user: string;
   readonly files: readonly {
     readonly path: string;

@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { lackedPackages } from "./facts/gpu";
 import { count, cutLists, list, parseOutput, record, text, type Parsed } from "../shared/untrusted";
 import { factsSchema, type Facts, tailnetFact } from "./facts";
 import { newErrorsFact } from "./facts/newErrors";
@@ -62,8 +63,10 @@ export const verdictSchema = z
     untilSecrets: list(count, 40).optional(),
     /** The host has begun to lead without the old leader's latest data. */
     lacksData: z.boolean().optional(),
-    /** The venv that `prepare` leaves has no torch with which a job could train. The notes say why. */
+    /** The venv that `prepare` leaves has a torch with which no job could train. The notes say why. */
     cannotTrain: z.boolean().optional(),
+    /** The packages that this venv lacks. */
+    lacks: lackedPackages.optional(),
     /** Says whether the daemon that ran at the takeover is back. It is left out if none was waited for. */
     oldDaemonAnswers: z.boolean().optional(),
     /** Dead-man timers, which undo a change unless the controller opens a new connection in time. */

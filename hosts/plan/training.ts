@@ -9,22 +9,23 @@ export function trainsOnGpu(
   isCoordinator: boolean,
   environment: Readonly<Record<string, string>>,
 ): boolean {
-  return host.hasGpu && acceptsTraining(host.trainingEnabled, isCoordinator, environment);
+  return host.hasGpu && acceptsJobs("training", host.trainingEnabled, isCoordinator, environment);
 }
 
 /**
- * Returns whether the daemon accepts training jobs if it finds a GPU. As in the daemon, the environment variable
+ * Returns whether the daemon accepts a kind of job; training needs a GPU too. As in the daemon, the environment variable
  * overrides the inventory's key. If neither is set, every node except the coordinator accepts them.
  */
-export function acceptsTraining(
-  trainingEnabled: boolean | undefined,
+export function acceptsJobs(
+  kind: "selfplay" | "training",
+  isEnabled: boolean | undefined,
   isCoordinator: boolean,
   environment: Readonly<Record<string, string>>,
 ): boolean {
-  const explicit = (environment["RINGRIFT_TRAINING_ENABLED"] ?? "").toLowerCase();
+  const explicit = (environment[`RINGRIFT_${kind.toUpperCase()}_ENABLED`] ?? "").toLowerCase();
   if (["0", "false", "no"].includes(explicit)) return false;
   if (["1", "true", "yes"].includes(explicit)) return true;
-  return trainingEnabled ?? !isCoordinator;
+  return isEnabled ?? !isCoordinator;
 }
 
 /** Returns the entry's `selfplay_enabled` and `training_enabled` for the plan; empty if it has neither. */

@@ -6,7 +6,6 @@ import { checkProduction, type ProductionStack } from "../../cli/doctor/producti
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { type Connector } from "../../components/host/connector";
-import { NO_TORCH } from "../../components/host/notes/jobs";
 import { loadInventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { entryOf } from "../../lab/simulation/inventory";
@@ -99,10 +98,10 @@ it.each([
     {
       outputs: {
         repair: { confirmed: {} },
-        recap: { notes: [{ note: NO_TORCH.text, hosts: ["c1"] }] },
+        recap: { conditions: [{ code: "lacks-package" }] },
       },
     },
-    /the last up found none on c1/,
+    /the last up found hosts that lack a package/,
   ],
 ])("finds the one gap of %j %j", (settings, more, text) => {
   const found = lacks({ ...COMPLETE, ...settings }, more);

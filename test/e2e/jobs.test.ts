@@ -103,7 +103,7 @@ onLab("jobs", () => {
     expect(await survivesLogout()).toBe(false);
   });
 
-  it("get the team's settings, and a host without torch is named", async () => {
+  it("get the team's settings, and ask for no package that the stand-in does not import", async () => {
     await setSecret("p2p:secretEnv.STORE_KEY", FOR_ALL);
     await setSecret("p2p:secretEnv.h*.ADMIN_KEY", FOR_MACHINES);
     await setSecret("p2p:secretEnv.lambda-*.ADMIN_KEY", FOR_MACHINES);
@@ -111,8 +111,7 @@ onLab("jobs", () => {
     fleet.configure("p2p:requirements", ["prometheus_client"]);
     const printed = await fleet.mustUp();
     expect(printed).toContain('p2p:secretEnv: "lambda-*" matches no host');
-    expect(printed).toMatch(/h1: has a GPU and training enabled, but its Python has no torch/);
-    expect(printed).not.toMatch(/c2\b.*has a GPU/);
+    expect(printed).not.toContain("lacks");
     const common = { VERBOSE: "true", STORE_KEY: FOR_ALL };
     expect(await environmentOf("h1")).toMatchObject({
       ...common,
@@ -153,6 +152,12 @@ onLab("jobs", () => {
     // supervisord reports the daemon as starting for its first five seconds.
     await until(async () => (await fleet.steps()).length === 0, 30_000, 1000);
     expect(await fleet.steps()).toEqual([]);
+  });
+
+  it("make the run yellow if they import a package that a host lacks", async () => {
+    fleet.configure("p2p:env", { RINGRIFT_STANDIN_JOBS_IMPORT: "torch, fastapi" });
+    await fleet.mustUp();
+    expect((await fleet.pulumi("preview")).stdout).toContain("h1 lacks torch; c2 lacks fastapi");
   });
 
   it("lose a secret that no longer matches their host, and leaving ends the lingering", async () => {

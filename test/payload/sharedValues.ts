@@ -7,7 +7,6 @@ import { codeDigest } from "../../components/host/facts/prepared";
 import { AWS_FOLDERS } from "../../components/host/facts/programs";
 import { mirrorWithLogin } from "../../components/host/installPython";
 import * as names from "../../components/host/names";
-import { NO_TORCH } from "../../components/host/notes/jobs";
 import { type PreparePresent } from "../../components/host/spec";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
 import { PROVIDER_COMMANDS, PROVIDER_KEYS } from "../../components/ringrift/providers";
@@ -104,7 +103,6 @@ export const SHARED: Record<string, Record<string, unknown>> = {
   },
   "agent.phases.activate": { COMMAND_SECONDS: jsonIn("host/shell.ts", /COMMAND_SECONDS = (.*);/) },
   "agent.python.guards": { KILL_GUARD_SWITCH: pathIn("killGuard.ts", /plain\(`(.*)`/) },
-  "agent.python.runtime": { NO_TORCH: NO_TORCH.text },
   "agent.release.leadership": { RUNNER },
   "agent.release.prepared": {
     [`digest_of(${JSON.stringify(CODE)})`]: codeDigest(CODE as unknown as PreparePresent),

@@ -43,13 +43,53 @@ it("is yellow in the run that finds the fault", async () => {
   expect(await reasons()).toEqual(["w1 cannot train"]);
 });
 
-it.each([
-  [true, ["w1 cannot train"]],
-  [false, []],
-])("counts a missing torch if the checkout needs it: %s", async (needsTorch, expected) => {
+it("names the missing packages and the step, also in the run that installs a host", async () => {
+  const runPhase = stack.hosts.runPhase.bind(stack.hosts);
+  const lacks = { training: ["torch"], selfplay: ["fastapi", "torch"] };
+  stack.hosts.runPhase = async (...args) => {
+    const result = await runPhase(...args);
+    return result.kind === "verdict"
+      ? { ...result, verdict: { ...result.verdict, lacks } }
+      : result;
+  };
+  expect(await reasons()).toEqual(["h1, w1 lack fastapi, torch"]);
+  stack.hosts.moreFacts = (name, { jobs }) => ({
+    jobs: { ...jobs, lacks: name === "h1" ? { loop: ["numpy"] } : lacks },
+  });
+  const { recap } = await stack.up();
+  expect([recap.light, recap.reasons]).toEqual([
+    "yellow",
+    ["h1 lacks numpy; w1 lacks fastapi, torch"],
+  ]);
+  expect(recap.steps?.[0]?.advice).toContain("Complete p2p:requirements");
+});
+
+it("asks each host for the packages of its own work", async () => {
+  stack = new SimulatedStack(["h1", "w1", "w2", "w3"], ["h1"]);
+  stack.edit("w1", { gpu: "GH200" });
+  stack.edit("w3", { p2p_env: { RINGRIFT_SELFPLAY_ENABLED: "0" } });
+  const asked: Record<string, string[]> = {};
+  const probe = stack.hosts.probe.bind(stack.hosts);
+  stack.hosts.probe = (targets, ...rest) => {
+    for (const { name, request } of targets)
+      if (request.python) asked[name] = Object.keys(request.python.needs ?? {});
+    return probe(targets, ...rest);
+  };
   await stack.up();
-  stack.hosts.moreFacts = (_, { jobs }) => ({ jobs: { ...jobs, hasTorch: false, needsTorch } });
-  expect(await reasons()).toEqual(expected);
+  expect(asked).toEqual({ h1: [], w1: ["training", "selfplay"], w2: ["selfplay"], w3: [] });
+  stack.settings["ringrift"] = true;
+  await stack.up();
+  expect(asked["h1"]).toEqual(["loop"]);
+});
+
+it("says in the plan that torch is a large download, until the hosts have it", async () => {
+  const announces = async () => (await stack.preview()).said.includes("several gigabytes");
+  stack.settings["requirements"] = ["torch-geometric"];
+  expect(await announces()).toBe(false);
+  stack.settings["requirements"] = ["torch>=2.0"];
+  expect(await announces()).toBe(true);
+  await stack.up();
+  expect(await announces()).toBe(false);
 });
 
 it("is a problem of fleet status", () => {
@@ -57,6 +97,18 @@ it("is a problem of fleet status", () => {
   const facts = new Map(Object.entries({ h1: host(false), w1: host(true) }));
   expect(workProblems({ facts, queue: undefined, leader: undefined }, {} as WorkAlerts)).toEqual([
     { kind: "cannot-train", host: "w1", text: torch.problem },
+  ]);
+});
+
+it("counts in fleet status only the work that a host is expected to do", () => {
+  const lacks = { selfplay: ["fastapi"], loop: ["torch"] };
+  const host = (selfplay: boolean) =>
+    ({ jobs: { lacks }, work: { expected: { selfplay } } }) as Facts;
+  const facts = new Map(Object.entries({ h1: host(false), w1: host(true) }));
+  const found = workProblems({ facts, queue: undefined, leader: undefined }, {} as WorkAlerts);
+  expect(found.map(({ text }) => text)).toEqual([
+    "its Python lacks torch, which its work needs",
+    "its Python lacks fastapi, torch, which its work needs",
   ]);
 });
 

@@ -1,5 +1,6 @@
 /** Chooses the step for a host whose daemon runs, but whose work is held up. Pure. */
 
+import { PACKAGE_LIST } from "../../../components/ringrift/packages";
 import { copyFailures } from "../../../components/features/copies/lag";
 import { cutOffHosts, isAffected } from "../../../components/fleet/checks/leaderContact";
 import { look, change, byHand } from "../../../components/fleet/conditions/step";
@@ -216,6 +217,13 @@ export function problemStep(
         context,
         byHand(
           `correct p2p:requirements, or set training_enabled to false for ${names}; then apply that`,
+        ),
+      );
+    case "lacks-package":
+      return withRun(
+        context,
+        byHand(
+          `add the packages that are missing on ${names} to p2p:requirements (${PACKAGE_LIST}); then apply that`,
         ),
       );
     case "service-down":

@@ -39,7 +39,11 @@ import { type DrainFact } from "../../../components/host/facts/drain";
 import { type GpuStatus, gpuStatus } from "../../../components/host/facts/gpu";
 import { describeStorage, findStorageProblem } from "../../../components/host/facts/storage";
 import { diskWarnings, NO_DATA_GUARD } from "../../../components/host/notes/disk";
-import { cpuQuotaWarnings, jobWarnings, uncheckedTorch } from "../../../components/host/notes/jobs";
+import {
+  cpuQuotaWarnings,
+  torchWarnings,
+  uncheckedTorch,
+} from "../../../components/host/notes/jobs";
 import { textsOf } from "../../../components/host/notes/note";
 import { lacksStartFiles, startWarnings } from "../../../components/host/notes/start";
 import { volumeWarnings } from "../../../components/host/notes/volume";
@@ -276,7 +280,7 @@ function warningsOf(
     ...(facts.lacksDataGuard ? [`${NO_DATA_GUARD}: run up`] : []),
     ...startWarnings(facts),
     ...diskWarnings(facts),
-    ...textsOf(jobWarnings(host, facts)),
+    ...textsOf(torchWarnings(facts)),
     ...textsOf(volumeWarnings(facts)),
     ...uncheckedTorch(facts),
     ...cpuQuotaWarnings(facts),

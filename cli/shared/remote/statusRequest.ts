@@ -7,6 +7,7 @@ import { FORMER_LEADERS } from "../../../components/fleet/leader/part";
 import { factsRequest } from "../../../components/host/compare";
 import { reachableFromItself, renderAbsent, startScriptOf } from "../../../components/host/render";
 import { type FactsRequest } from "../../../components/host/spec";
+import { workNeeds } from "../../../components/host/workNeeds";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 
 export function requestOf(host: DeployHostPlan): FactsRequest {
@@ -21,7 +22,7 @@ export function requestOf(host: DeployHostPlan): FactsRequest {
     startScript: startScriptOf(host, supervisor),
     address: reachableFromItself(listen),
     port,
-    trains: host.trains ?? false,
+    needs: workNeeds(host, true),
     // No content has this digest, so the probe returns the text.
     files: host.coordinator ? [{ path: FORMER_LEADERS, digest: "none", staged: false }] : [],
   };

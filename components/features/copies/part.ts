@@ -6,7 +6,7 @@
  * Rules: components/features/copies/README.md
  */
 
-import { acceptsTraining } from "../../../hosts/plan/training";
+import { acceptsJobs } from "../../../hosts/plan/training";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { matchesLimit, uselessPatterns } from "../../fleet/common/limit";
 import { type CopyRule, type CopyRules } from "../../fleet/settings/features/copies";
@@ -39,7 +39,7 @@ function receives(host: Receiver, { from, to }: CopyRule): boolean {
 function receivesWithGpu(host: Receiver, { to }: CopyRule): boolean {
   const { coordinator, jobSwitches, environment } = host;
   if (coordinator || environment === undefined || !to.includes("trainers")) return false;
-  return acceptsTraining(jobSwitches?.training, coordinator, environment);
+  return acceptsJobs("training", jobSwitches?.training, coordinator, environment);
 }
 
 /** Renders a rule in the form that payload/copies/copy_rules.py parses. */

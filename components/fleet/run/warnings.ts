@@ -7,7 +7,7 @@ import { gpuNotes } from "../../host/facts/gpu";
 import { tailnetNotes } from "../../host/join";
 import { diskWarnings } from "../../host/notes/disk";
 import { displacedNotes } from "../../host/notes/displaced";
-import { jobWarnings } from "../../host/notes/jobs";
+import { torchWarnings } from "../../host/notes/jobs";
 import { loopNotes } from "../../host/notes/loop";
 import { abridged, type Note } from "../../host/notes/note";
 import { omittedNotes } from "../../host/notes/omitted";
@@ -74,7 +74,7 @@ export function notesOf(specs: HostSpecs, facts: Facts | undefined): Note[] {
     ...ownLoopNotes(specs, facts),
     ...firewallNotes(specs, facts),
     ...(specs.prepare.state === "present" ? volumeWarnings(facts) : []),
-    ...(specs.prepare.state === "present" ? jobWarnings(specs.prepare.python, facts) : []),
+    ...(specs.prepare.state === "present" ? torchWarnings(facts) : []),
     ...(specs.prepare.state === "present" ? diskWarnings(facts) : []),
     ...displacedNotes(facts.transfers.copies),
     ...gpuNotes(facts.gpu),

@@ -1,5 +1,6 @@
 /** Has the conditions of jobs, services and results, which status calls problems. */
 
+import { PACKAGE_LIST } from "../../ringrift/packages";
 import { condition } from "../conditions/catalogue";
 import { look, fixThenUp } from "../conditions/step";
 
@@ -88,10 +89,21 @@ export const WITHDRAWN_CODE = condition({
 export const CANNOT_TRAIN = condition({
   code: "cannot-train",
   light: "yellow",
-  text: "A host that should train lacks torch, or its torch cannot use the GPU or NumPy.",
+  text: "The torch of a host that should train cannot use the GPU or NumPy.",
   remedy: "correct p2p:requirements and run up, or set training_enabled to false for the host",
   step: ({ detail }) => ({
     ...fixThenUp(`Correct p2p:requirements, or set training_enabled to false, because ${detail}`),
+    urgency: "host",
+  }),
+});
+
+export const LACKS_PACKAGE = condition({
+  code: "lacks-package",
+  light: "yellow",
+  text: "A host lacks a Python package that its jobs or the training loop import.",
+  remedy: "add the package to p2p:requirements and run up",
+  step: ({ detail }) => ({
+    ...fixThenUp(`Complete p2p:requirements (${PACKAGE_LIST}), because ${detail}`),
     urgency: "host",
   }),
 });

@@ -9,7 +9,7 @@ import { gpuStatus } from "../../host/facts/gpu";
 import { awaitsRun } from "../../host/facts/pending";
 import { type Claim, type Queue, type QueueFact } from "../../host/facts/queue";
 import { type WorkFact } from "../../host/facts/work";
-import { whyNoTraining } from "../../host/notes/jobs";
+import { packageNames } from "../../host/notes/jobs";
 import { describeAge } from "../../shared/age";
 import { type WorkAlerts } from "../settings/features/monitoring";
 import { type Problem } from "./types";
@@ -47,7 +47,7 @@ export function workProblems(view: WorkView, limits: WorkAlerts): Problem[] {
   const rest = [
     ...staleFiles(view, limits),
     ...unseenGpus(facts),
-    ...unfitTrainers(facts),
+    ...unfitHosts(facts),
     ...withdrawnWorkers(facts),
   ];
   if (queue === undefined) return rest;
@@ -146,10 +146,17 @@ function withdrawnWorkers(facts: FleetFacts): Problem[] {
     .map(([host]) => ({ kind: "withdrawn-code", host, text }));
 }
 
-/** Finds the hosts whose training would fail for their torch. No metric shows that. */
-function unfitTrainers(facts: FleetFacts): Problem[] {
+/** Finds the hosts whose work would fail for a missing package, or for their torch. No metric shows that. */
+function unfitHosts(facts: FleetFacts): Problem[] {
   return [...facts].flatMap(([host, found]): Problem[] => {
-    const text = found && isExpected(found, "training") && whyNoTraining(found);
+    const lacks = found?.jobs?.lacks ?? {};
+    const kinds = (["training", "selfplay"] as const).filter((kind) => isExpected(found, kind));
+    const packages = packageNames([...kinds.map((kind) => lacks[kind]), lacks.loop]);
+    if (packages)
+      return [
+        { kind: "lacks-package", host, text: `its Python lacks ${packages}, which its work needs` },
+      ];
+    const text = isExpected(found, "training") && found?.torch?.problem;
     return text ? [{ kind: "cannot-train", host, text }] : [];
   });
 }

@@ -82,6 +82,7 @@ export interface Problem {
     | "gpu-unseen"
     | "withdrawn-code"
     | "cannot-train"
+    | "lacks-package"
     | "service-down"
     | "copy-fails"
     | "standby-stale"

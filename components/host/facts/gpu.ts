@@ -1,7 +1,7 @@
-/** Judges whether a host has the working GPUs that its entry lists. Pure. */
+/** Judges whether a host has the working GPUs that its entry lists, and what its jobs need. Pure. */
 
 import * as z from "zod";
-import { count, text } from "../../shared/untrusted";
+import { count, list, text } from "../../shared/untrusted";
 
 /** Describes what payload/agent/facts/gpu.py reports. It is absent if the probe did not ask. */
 export const gpuFact = z
@@ -22,6 +22,11 @@ export const torchFact = z
     problem: text(400).nullable(),
   })
   .nullish();
+
+const packages = list(text(64), 16).optional();
+
+/** Names the packages that the deployed programs import and the venv lacks, by kind of work. */
+export const lackedPackages = z.object({ training: packages, selfplay: packages, loop: packages });
 
 type GpuFact = z.infer<typeof gpuFact>;
 

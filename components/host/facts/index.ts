@@ -14,7 +14,7 @@ import {
 } from "./daemon";
 import { deployIdFact, deploysFact, switchingFact } from "./deploys";
 import { drainFact } from "./drain";
-import { gpuFact, torchFact } from "./gpu";
+import { gpuFact, lackedPackages, torchFact } from "./gpu";
 import { hangFact } from "./hang";
 import { historyFact } from "./history";
 import { installedFact } from "./installed";
@@ -66,10 +66,10 @@ const jobs = z.object({
   requirements: text(64).optional(),
   /** Is set if a logout would make logind delete the shared memory of jobs. */
   linger: alteration.nullable(),
-  /** This is null if it was not checked, or if `prepare` is going to make a new venv and will report it. */
+  /** Says whether the venv in use sees a torch. It is null without a venv. */
   hasTorch: z.boolean().nullable(),
-  /** Says, where torch is missing, whether the checkout's trainer imports it. */
-  needsTorch: z.boolean().optional(),
+  /** It is left out if `prepare` is going to make a new venv, and will report on that. */
+  lacks: lackedPackages.optional(),
 });
 
 const installation = z.object({

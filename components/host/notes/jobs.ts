@@ -1,29 +1,15 @@
-import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../facts";
-import { abridged, type Note } from "./note";
+import { type Note } from "./note";
 
-/** `prepare` reports the same text about a venv that it has just built: payload/agent/python/runtime.py. */
-export const NO_TORCH = abridged(
-  "has a GPU and training enabled, but its Python has no torch",
-  ": add it to p2p:requirements, or set venv_activate",
-);
-
-/** Returns why jobs will fail on a host whose daemon is healthy. These are notes, not failures. */
-export function jobWarnings(host: Pick<DeployHostPlan, "trains">, facts: Facts): Note[] {
-  const lacksTorch = host.trains === true && facts.jobs.hasTorch === false;
+/** Returns why torch will fail on a host whose daemon is healthy. This is a note, not a failure. */
+export function torchWarnings({ jobs, torch }: Facts): Note[] {
   // Of a venv that is going to be replaced, `prepare` reports the new one's.
-  const problem = facts.jobs.changes.length === 0 ? facts.torch?.problem : null;
-  return [...(lacksTorch ? [NO_TORCH] : []), ...(problem ? [{ text: problem }] : [])];
+  return jobs.changes.length === 0 && torch?.problem ? [{ text: torch.problem }] : [];
 }
 
-/** Returns why no job can train with the venv in use, or undefined if nothing is known against it. */
-export function whyNoTraining({
-  jobs,
-  torch,
-}: Partial<Pick<Facts, "jobs" | "torch">>): string | undefined {
-  const lacksTorch = jobs?.hasTorch === false && jobs.needsTorch !== false;
-  return lacksTorch ? NO_TORCH.text : (torch?.problem ?? undefined);
-}
+/** Names each missing package once, for a sentence. It is empty if none is missing. */
+export const packageNames = (byWork: readonly (readonly string[] | undefined)[]): string =>
+  [...new Set(byWork.flatMap((packages) => packages ?? []))].sort().join(", ");
 
 /** Names, for `fleet status`, a CPU quota of at most half of the cores by which jobs size themselves. */
 export function cpuQuotaWarnings({ cores, cpuQuota }: Pick<Facts, "cores" | "cpuQuota">): string[] {

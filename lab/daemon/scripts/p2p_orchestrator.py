@@ -23,6 +23,7 @@ from scripts.p2p.arguments import build_parser
 from scripts.p2p.daemon import run
 from scripts.p2p.environment import check_port, load_env_file
 from scripts.p2p.guard import pass_guards
+from scripts.p2p.job_imports import write_programs
 from scripts.p2p.libraries import require_pydantic_2
 from scripts.p2p.settings import read_settings
 
@@ -52,6 +53,7 @@ def main(argv: list[str]) -> None:
     guard = pass_guards(argv, check_port())
     arguments = build_parser().parse_args(argv)
     set_up_logging()
+    write_programs(here)
     asyncio.run(run(read_settings(arguments), guard))
 
 

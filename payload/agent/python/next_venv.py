@@ -18,6 +18,7 @@ from agent.python import (
     requirements,
     runtime,
     runtime_switch,
+    torch_download,
     venv,
 )
 from agent.system import as_user, files, logins
@@ -77,6 +78,12 @@ def install_requirements(
     wanted: runtime.Wanted, asked: requirements.Requirements, mirror: str | None
 ) -> None:
     lines = wanted.pip_lines(asked)
+    if "torch" in requirements.names(lines):
+        versions = distributions.versions(search_path(wanted))
+        # A Mac's torch has no CUDA, and is small.
+        if torch_download.is_due(lines, versions) and not wanted.is_mac:
+            torch_download.hold_without_room()
+        lines += [f"-c {one}" for one in torch_download.constraints(lines, versions)]
     is_as_written = lines == asked.lines and not asked.is_redirected
     file = asked.file if asked.file and is_as_written else write_lines(lines, wanted)
     cwd = wanted.pip_folder(asked)
@@ -214,8 +221,12 @@ def pip(wanted: runtime.Wanted, arguments: list[str], mirror: str | None, cwd: s
     code, output = as_user.pip(command + arguments, user, seconds, variables, cwd)
     if code:
         downloads.after_failure(output)
-        more = "; the next run reuses the downloads" if code == TIMEOUT_EXIT_CODE else ""
-        raise Failed(f"pip: {pip_errors.explain(output)}{more}")
+        if code == TIMEOUT_EXIT_CODE:
+            raise Failed(
+                f"pip has not finished in {seconds // 60} minutes; run up again, which reuses "
+                f"the downloads ({pip_errors.explain(output)})"
+            )
+        raise Failed(f"pip: {pip_errors.explain(output)}")
 
 
 def relocate() -> None:

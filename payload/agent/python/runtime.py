@@ -13,7 +13,15 @@ import os
 from agent import state
 from agent.journal import Failed
 from agent.paths import CACHE, NEXT_SOURCE, NEXT_VENV, PREVIOUS_VENV, PYTHON, VENV, VENV_RECORD
-from agent.python import distributions, image, local_packages, requirements, venv, venv_damage
+from agent.python import (
+    distributions,
+    image,
+    local_packages,
+    requirements,
+    venv,
+    venv_damage,
+    work_packages,
+)
 from agent.system import contents, files, inspection
 
 TYPE_CHECKING = False
@@ -36,11 +44,6 @@ if TYPE_CHECKING:
 
 
 OLDEST_PYTHON = (3, 10)
-# components/host/notes/jobs.ts has the same text.
-NO_TORCH = (
-    "has a GPU and training enabled, but its Python has no torch: "
-    "add it to p2p:requirements, or set venv_activate"
-)
 
 
 class Wanted:
@@ -84,10 +87,13 @@ class Wanted:
         lines, folder = self.pip_lines(asked), self.pip_folder(asked)
         return local_packages.LocalPackages(lines, folder, self.ai_service, self.spec["user"])
 
-    def requirements(self) -> requirements.Requirements:
-        """Reads the requirements, from the fetched commit if that is not checked out yet."""
+    def code_folder(self) -> str:
+        """Returns `ai_service`, or its copy in the fetched commit if that is not checked out."""
         fetched = NEXT_SOURCE + self.ai_service
-        folder = fetched if self.reads_next_source and os.path.isdir(fetched) else self.ai_service
+        return fetched if self.reads_next_source and os.path.isdir(fetched) else self.ai_service
+
+    def requirements(self) -> requirements.Requirements:
+        folder = self.code_folder()
         setting, top = self.spec.get("requirements"), self.staged_checkout()
         try:
             return requirements.read(
@@ -269,16 +275,26 @@ def has_torch(python: str, user: str) -> bool:
     return not venv.missing(python, ["torch"], user, "find")
 
 
-def needs_torch(ai_service: str) -> bool:
-    """Tells whether the checkout's training script imports torch. The test daemon's does not."""
-    return "import torch" in files.text_of(ai_service + "/app/training/train.py")
-
-
 def may_have_torch(user: str) -> bool:
     """Checks cheaply for a file named like torch on the search path, without starting Python."""
-    folders = state.load()["searchPath"]
-    of_user = files.matching(files.account(user).pw_dir + "/.local/lib/*/site-packages")
-    return not folders or any(files.matching(folder + "/*torch*") for folder in folders + of_user)
+    folders = places_of(VENV, user)
+    return not folders or any(files.matching(folder + "/*torch*") for folder in folders)
+
+
+def places_of(folder: str, user: str) -> list[str]:
+    """Returns where a venv finds packages, or nothing if that is not recorded."""
+    record = load(folder)
+    places = [place.replace(VENV, folder, 1) for place in record["searchPath"]]
+    if not places or not record["base"].get("system"):
+        return places
+    # The user's own folder joins the search path only once it exists.
+    series = record["base"]["version"].rpartition(".")[0]
+    return [*places, f"{files.account(user).pw_dir}/.local/lib/python{series}/site-packages"]
+
+
+def runs_loop() -> bool:
+    commands = (" ".join(argv) for _, argv in inspection.processes() if argv[0] == PYTHON)
+    return any("master_loop" in command for command in commands)
 
 
 def named_paths(request: dict[str, Any], top: str) -> list[str]:
@@ -313,11 +329,15 @@ def fact(request: dict[str, Any]) -> dict[str, Any]:
     damaged = venv_damage.find(VENV, is_quick=True) if spec else []
     if damaged:
         found.insert(0, drift("venv", "intact", venv_damage.describe(damaged), fault="damaged"))
-    checks_torch = request.get("trains") and not found
-    torch = has_torch(PYTHON, request["user"]) if checks_torch else None
+    places = places_of(VENV, request["user"])
+    torch = work_packages.is_installed("torch", places) if places else None
     more: dict[str, object] = {}
-    if torch is False:
-        more["needsTorch"] = needs_torch(request["aiServicePath"])
+    if not found:
+        needs = (spec or request).get("needs", {})
+        lacks = work_packages.lacking(needs, places, request["aiServicePath"])
+        if "loop" in lacks and not spec and not runs_loop():
+            del lacks["loop"]
+        more["lacks"] = lacks
     if spec and "commit" not in request and "file" in spec.get("requirements", {}):
         # `found` says so if the file cannot be read.
         with contextlib.suppress(Failed):

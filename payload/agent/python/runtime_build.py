@@ -28,6 +28,7 @@ from agent.python import (
     torch_gpu,
     venv,
     venv_damage,
+    work_packages,
 )
 from agent.system import files
 from forwarder import atomic
@@ -68,21 +69,20 @@ def converge(
         keep_venv()
     elif not run.step("new venv", build, wanted, changes, mirror):
         return True
-    report_torch(run, wanted, ai_service)
+    report_packages(run, wanted)
     return True
 
 
-def report_torch(run: Run, wanted: runtime.Wanted, ai_service: str) -> None:
-    """Notes whether the venv on which the daemon is going to run can train."""
+def report_packages(run: Run, wanted: runtime.Wanted) -> None:
+    """Notes whether the venv on which the daemon is going to run can do the host's work."""
     spec = wanted.spec
     folder = NEXT_VENV if runtime_switch.is_pending() else VENV
-    lacks_torch = spec.get("trains") and not runtime.has_torch(folder + "/bin/python", spec["user"])
-    if lacks_torch:
-        run.note(runtime.NO_TORCH)
+    places = runtime.places_of(folder, spec["user"])
+    run.more["lacks"] = work_packages.lacking(spec.get("needs", {}), places, wanted.code_folder())
     warning, fails = torch_gpu.check(torch_gpu.Torch(folder, runtime.load(folder), spec["user"]))
     if warning:
         run.note(warning)
-    if fails or (lacks_torch and runtime.needs_torch(ai_service)):
+    if fails:
         run.more["cannotTrain"] = True
 
 

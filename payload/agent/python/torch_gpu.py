@@ -32,6 +32,8 @@ UNFINISHED = f"its import took over {TIMEOUT_SECONDS} s or was killed"
 MARK = "torch says "
 # A fault with this prefix means that the GPU works, but torch cannot convert NumPy arrays.
 NUMPY = "NumPy"
+# A fault with this prefix goes on with the version of CUDA that torch is built for.
+BUILT_FOR = "it is built for CUDA"
 # This script prints the fault as JSON, or null. It allocates no GPU memory, which jobs may need.
 # Compiled code (sm_N) needs a GPU of the same major version; PTX (compute_N) suits newer ones too.
 ASK = f"""
@@ -47,7 +49,7 @@ def fault():
             if not torch.version.cuda and not getattr(torch.version, "hip", None):
                 return "it is a build without CUDA"
             why = str(said[0].message).split(". ")[0] if said else "CUDA is not available"
-            return "it is built for CUDA %s: %s" % (torch.version.cuda, why)
+            return "{BUILT_FOR} %s: %s" % (torch.version.cuda, why)
     names = getattr(torch.cuda, "get_arch_list", list)()
     built = [(name[0], int(name.split("_")[1].rstrip("af"))) for name in names if "_" in name]
     have = built and int("%d%d" % torch.cuda.get_device_capability())
@@ -154,7 +156,11 @@ class Torch:
             return f"{self.describe(fault, driver)}; put {wanted} into p2p:requirements"
         major = distributions.numbers(driver or "")[:1]
         cuda = next((f" {cuda}" for oldest, cuda in DRIVERS if major >= (oldest,)), "")
-        return f"{self.describe(fault, driver)}; put a build for CUDA{cuda} into p2p:requirements"
+        if cuda and fault.startswith(f"{BUILT_FOR}{cuda}."):
+            step = "that fits the driver, so check that the daemon's user can open the GPU"
+        else:
+            step = f"put a build for CUDA{cuda} into p2p:requirements"
+        return f"{self.describe(fault, driver)}; {step}"
 
 
 def cached_results() -> list[dict[str, Any]]:

@@ -84,9 +84,9 @@ def missing(python, modules, user=None, how="import"):
     return check(python, modules, user, how)[0]
 
 
-def are_there(modules):
+def are_there(modules, places=None):
     """True when all are where our interpreter looks, by what `converge` recorded: then it need not be started for a look."""
-    places = state.load()["searchPath"]
+    places = places or state.load()["searchPath"]
     finder = next(one for one in sys.meta_path if getattr(one, "__name__", "") == "PathFinder")
     return bool(places) and all(is_there(finder, name, places) for name in modules)
 

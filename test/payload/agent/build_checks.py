@@ -482,13 +482,51 @@ class Builds(unittest.TestCase):
         with mock.patch.object(machine, "read", restarted.get):
             self.assertFalse(torch_gpu.fact("root", "570.1")["isChecked"])
 
-    def test_a_missing_torch_counts_if_the_checkout_trains_with_it(self):
-        self.spec["trains"] = True
-        self.assertNotIn("cannotTrain", self.prepare().verdict())
+    def test_a_missing_package_counts_if_the_checkout_imports_it(self):
+        needs = {"training": {"programs": ["app/train.py"], "packages": ["rules"]}}
+        self.spec["needs"] = needs
+        self.assertEqual(self.prepare().verdict()["lacks"], {})
         self.addCleanup(files.remove_tree, ROOT + "/app")
-        os.makedirs(ROOT + "/app/training")
-        Path(ROOT, "app/training/train.py").write_text("import torch")
-        self.assertTrue(self.prepare().verdict()["cannotTrain"])
+        os.makedirs(ROOT + "/app")
+        Path(ROOT, "app/train.py").write_text("import rules")
+        self.assertEqual(self.prepare().verdict()["lacks"], {"training": ["rules"]})
+        request = {"user": "root", "aiServicePath": ROOT, "needs": {"loop": needs["training"]}}
+        self.assertEqual(runtime.fact(request)["lacks"], {})
+        request["needs"] = needs
+        self.assertEqual(runtime.fact(request)["lacks"], {"training": ["rules"]})
+        self.serve("a", "rules", "1")
+        self.assertEqual(self.prepare("rules").verdict()["lacks"], {})
+
+    def versions_from_ranges(self, free=10**12):
+        """Builds from an index whose newest SciPy wants NumPy 2. Returns the run and versions."""
+        for version in "2.10.0", "2.16.0":
+            self.serve("a", "torch", version)
+        self.serve("a", "numpy", "2.6.0")
+        self.serve("a", "scipy", "1.15", "", ["numpy>=1.23"])
+        self.serve("a", "scipy", "1.18", "", ["numpy>=2"])
+        self.driver = None
+        with mock.patch.object(os, "statvfs", lambda _: mock.Mock(f_bavail=free, f_frsize=1)):
+            run = self.prepare("torch>=2.0", "numpy>=1.21", "scipy")
+        return run, runtime.load(NEXT_VENV)["versions"]
+
+    def test_an_image_keeps_its_older_or_newer_pair(self):
+        for torch in "2.1.0+cu118", "2.13.0":
+            with self.subTest(torch):
+                self.setUp()
+                self.put_into_image("numpy", "1.24.1", "")
+                self.put_into_image("torch", torch, "")
+                _, versions = self.versions_from_ranges(free=10**9)
+                self.assertEqual(versions, {"torch": torch, "numpy": "1.24.1", "scipy": "1.15"})
+
+    def test_a_host_without_torch_gets_one_for_cuda_12(self):
+        has_one = os.uname().machine == "x86_64" and sys.version_info < (3, 15)
+        expected = {"torch": "2.10.0" if has_one else "2.16.0", "numpy": "2.6.0", "scipy": "1.18"}
+        self.assertEqual(self.versions_from_ranges()[1], expected)
+
+    def test_a_host_without_room_for_torch_downloads_nothing(self):
+        run, _ = self.versions_from_ranges(free=9 * 10**9)
+        self.assertEqual([run.steps[-1]["status"], self.server.asked], ["held", []])
+        self.assertRegex(run.error, r"needs 17\.0 GB in .*, and 9\.0 GB are free")
 
     def test_a_torch_without_cuda_is_held_and_named(self):
         self.put_into_image("numpy", "1.26.4", NUMPY.format("1.26.4"))
@@ -546,7 +584,7 @@ class Builds(unittest.TestCase):
         run = Run("prepare", "n1")
         with mock.patch.object(venv, "run", side_effect=AssertionError):
             runtime_build.converge(run, self.spec, ROOT, None, venv.is_unchanged)
-        self.assertEqual([run.error, run.notes], [None, [runtime.NO_TORCH]])
+        self.assertEqual([run.error, run.notes], [None, []])
 
 
 if __name__ == "__main__":

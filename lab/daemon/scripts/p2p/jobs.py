@@ -14,6 +14,7 @@ from aiohttp import web
 
 from scripts.p2p import evaluation, knobs
 from scripts.p2p.evaluation import config_key
+from scripts.p2p.job_imports import PROGRAMS
 from scripts.p2p.members import Members
 from scripts.p2p.processes import in_thread, run_command
 from scripts.p2p.settings import AI_SERVICE, Settings
@@ -120,6 +121,9 @@ class Jobs:
 
     async def _run(self, kind: str, python: str, program: str, *arguments: Path | str) -> None:
         fail_if_asked(kind)
+        imports = AI_SERVICE / PROGRAMS[kind]
+        if imports.exists() and (failure := await run_command([python, str(imports)])):
+            raise JobError(failure)
         command = [python, str(AI_SERVICE / "scripts" / program), *map(str, arguments)]
         # The real daemon misses a training from the queue: `pgrep` takes its pattern for an option.
         counted = int(kind != "training")

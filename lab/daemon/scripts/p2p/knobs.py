@@ -33,6 +33,7 @@ KNOBS: dict[str, tuple[str, str]] = {
     "TRAINING_SECONDS": ("", "how long training takes; without nvidia-smi, on a simulated GPU"),
     "JOB_WAIT_SECONDS": ("300", "a claimed job that takes longer goes on, and is never reported"),
     "FAIL_JOBS": ("", "comma list of the types of job that fail on this node"),
+    "JOBS_IMPORT": ("", "comma list of the modules that selfplay and training import"),
     "LOOP_SECONDS": ("30", "time between two rounds of master_loop.py"),
     "LOOP_PORTS": ("8766,8771,8790", "ports on which master_loop.py listens"),
     "LOOP_TARGET_NODE": ("", "the node for which the leading daemon queues training"),

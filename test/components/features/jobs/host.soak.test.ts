@@ -5,8 +5,6 @@ import { join } from "node:path";
 import { secretEnvPart } from "../../../../components/features/jobs/part";
 import { compareActivate, comparePrepare, factsRequest } from "../../../../components/host/compare";
 import { type Facts } from "../../../../components/host/facts";
-import { jobWarnings, NO_TORCH } from "../../../../components/host/notes/jobs";
-import { textsOf } from "../../../../components/host/notes/note";
 import {
   type Phase,
   phaseText,
@@ -130,10 +128,9 @@ describeUnless(obstacle)("jobs in a container", () => {
   });
   afterAll(() => box.destroy());
 
-  it("names a host that trains and has no torch, in its first run and later", () => {
-    expect(up()).toEqual([NO_TORCH.text]);
-    expect(textsOf(jobWarnings(plan, facts()))).toEqual([NO_TORCH.text]);
-    expect(textsOf(jobWarnings({ trains: false }, facts()))).toEqual([]);
+  it("asks for no torch that the deployed code does not import", () => {
+    expect(up()).toEqual([]);
+    expect(facts().jobs).toMatchObject({ hasTorch: false, lacks: {} });
   });
 
   it("moves a running daemon to the image's Python and variables, and replaces pydantic 1", () => {

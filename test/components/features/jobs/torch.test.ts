@@ -1,6 +1,6 @@
 import { compareTorch } from "../../../../components/host/compareJobs";
 import { type Facts, NOTHING_FOUND } from "../../../../components/host/facts";
-import { jobWarnings, uncheckedTorch } from "../../../../components/host/notes/jobs";
+import { torchWarnings, uncheckedTorch } from "../../../../components/host/notes/jobs";
 import { textsOf } from "../../../../components/host/notes/note";
 
 const PROBLEM = "torch 2.9.1 cannot use the GPU (driver 570.1): it is a build without CUDA";
@@ -14,8 +14,8 @@ function factsWith(torch: Facts["torch"], changes: Facts["jobs"]["changes"] = []
 describe("a torch that cannot use the GPU", () => {
   it("is named, also on a host that does not train, unless its venv is being replaced", () => {
     const torch = { isChecked: true, problem: PROBLEM };
-    expect(textsOf(jobWarnings({ trains: false }, factsWith(torch)))).toEqual([PROBLEM]);
-    expect(textsOf(jobWarnings({ trains: true }, factsWith(torch, [EDITED])))).toEqual([]);
+    expect(textsOf(torchWarnings(factsWith(torch)))).toEqual([PROBLEM]);
+    expect(textsOf(torchWarnings(factsWith(torch, [EDITED])))).toEqual([]);
     expect(compareTorch(factsWith(torch))).toEqual([]);
   });
 

@@ -3,7 +3,6 @@ import { renderText } from "../../../../components/fleet/report/text";
 import { type HostChange, summarizeChange } from "../../../../components/fleet/run/changes";
 import { describeTimes, progressLine } from "../../../../components/fleet/run/progress";
 import { type DriftKind } from "../../../../components/host/drift";
-import { NO_TORCH } from "../../../../components/host/notes/jobs";
 
 const drift = (...kinds: DriftKind[]) => kinds.map((kind) => ({ kind }));
 const NOTHING: HostChange = {
@@ -79,6 +78,11 @@ it.each<[Partial<HostChange>, string, string]>([
   ]);
 });
 
+const LONG_NOTE = {
+  text: "is not started at boot: name a start script",
+  short: "is not started at boot",
+};
+
 describe("the recap on a terminal", () => {
   const files = Array.from({ length: 60 }, (_, index) => `/opt/file-${index}`).join(", ");
   const hosts = Array.from({ length: 9 }, (_, index) => `gpu-${index}`);
@@ -92,12 +96,12 @@ describe("the recap on a terminal", () => {
     ],
     providers: [],
     notes: [
-      { note: NO_TORCH.text, hosts: ["a", "b"] },
+      { note: LONG_NOTE.text, hosts: ["a", "b"] },
       { note: "no firewall of ours: this container may not have one", hosts },
     ],
     notices: ["models will not reach the leader, nor training data the workers: turn on …"],
     shortForms: [
-      NO_TORCH,
+      LONG_NOTE,
       {
         text: "no firewall of ours: this container may not have one",
         short: "no firewall of ours; only the health port is open",
@@ -117,7 +121,7 @@ describe("the recap on a terminal", () => {
       "changed  2 a, b",
       "           installed",
       "Notes:",
-      "  a, b: has a GPU and training enabled, but its Python has no torch",
+      "  a, b: is not started at boot",
       "  gpu-0, gpu-1 and 7 more: no firewall of ours; only the health port is open",
       "  models will not reach the leader: see docs/operate/transfers.md",
       "",
@@ -127,7 +131,7 @@ describe("the recap on a terminal", () => {
   it("has all files and whole notes with --details", () => {
     const text = renderText(recap, 80, undefined, true).replace(/\s+/g, " ");
     expect(text).toContain(files);
-    expect(text).toContain(NO_TORCH.text);
+    expect(text).toContain(LONG_NOTE.text);
   });
 });
 

@@ -244,6 +244,17 @@ export const PROBLEMS: Table<Problem["kind"]> = {
       byHand: healed(/p2p:requirements/),
     },
   ],
+  "lacks-package": [
+    {
+      title: "a worker lacks a package that its selfplay imports",
+      host: "w1",
+      arrange: showing("w1", ({ jobs }) => ({
+        jobs: { ...jobs, lacks: { selfplay: ["fastapi"] } },
+      })),
+      cause: /lacks fastapi/,
+      byHand: healed(/p2p:requirements/),
+    },
+  ],
   "service-down": [
     {
       title: "one of the team's services keeps crashing",

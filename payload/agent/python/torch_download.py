@@ -1,0 +1,69 @@
+"""
+Decides what an open range of torch and NumPy means on this host, and whether torch fits its disk.
+Left to itself, pip takes the newest torch, and replaces an image's NumPy for a newer SciPy.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+
+from agent.journal import Held
+from agent.paths import BASE
+from agent.python import distributions, downloads, requirements
+from agent.system import files
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+# Later builds use CUDA 13, which needs driver 580. Only those exist for Python 3.15, and only
+# those have CUDA on aarch64.
+FIRST_FOR_CUDA_13 = (2, 11)
+FOR_CUDA_12 = (
+    "torch<{}.{}".format(*FIRST_FOR_CUDA_13)
+    + '; sys_platform == "linux" and platform_machine == "x86_64" and python_version < "3.15"'
+)
+# The downloads, the copy of them that a retry uses, and the installed files exist at the same time.
+NEEDED_BYTES = 17 * 10**9
+
+
+def lower_bound(lines: list[str], name: str) -> tuple[int, ...] | None:
+    """Returns a package's oldest version, if the requirements say nothing else about it."""
+    own = [one for one in lines if distributions.name_of(requirements.unconstrained(one)) == name]
+    found = re.fullmatch(r"\w+ *>= *([\d.]+)", own[0]) if len(own) == 1 else None
+    return distributions.numbers(found.group(1)) if found else None
+
+
+def keeps(name: str, lines: list[str], versions: Mapping[str, str | None]) -> bool:
+    """Tells whether the installed version of a package lies in its open range."""
+    oldest, version = lower_bound(lines, name), versions.get(name)
+    return bool(oldest and version and distributions.numbers(version) >= oldest)
+
+
+def is_due(lines: list[str], versions: Mapping[str, str | None]) -> bool:
+    """Tells whether pip is going to choose a torch. Options may lead to a build of any kind."""
+    has_options = any(one.startswith(("--", "-i", "-f")) for one in lines)
+    is_open = lower_bound(lines, "torch") is not None
+    return is_open and not has_options and not keeps("torch", lines, versions)
+
+
+def constraints(lines: list[str], versions: Mapping[str, str | None]) -> list[str]:
+    """Returns what pip has to observe besides `lines`. `versions` are the installed ones."""
+    if is_due(lines, versions):
+        return [FOR_CUDA_12] if (lower_bound(lines, "torch") or ()) < FIRST_FOR_CUDA_13 else []
+    is_pair = keeps("torch", lines, versions) and keeps("numpy", lines, versions)
+    return [f"numpy=={versions['numpy']}"] if is_pair else []
+
+
+def hold_without_room() -> None:
+    """Raises Held unless the disk has room. What an earlier run has downloaded counts as done."""
+    disk = os.statvfs(BASE)
+    free = disk.f_bavail * disk.f_frsize
+    kept = sum(map(os.path.getsize, files.matching(downloads.FOLDER + "/*.whl")))
+    if free + kept < NEEDED_BYTES:
+        raise Held(
+            f"installing torch needs {(NEEDED_BYTES - kept) / 1e9:.1f} GB in {BASE}, and "
+            f"{free / 1e9:.1f} GB are free; make room there, or name a Python with torch "
+            "in venv_activate"
+        )
