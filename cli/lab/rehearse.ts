@@ -26,8 +26,8 @@ const [MIN_FILL, MAX_FILL] = [CLEAN_UP_PERCENT + 1, 99];
 
 const AFTER = `
 It prints one line for each link: games, export, queued training, candidate,
-evaluation, promotion, model on the workers, and no call to a provider. Your
-checkout is only read.
+evaluation, promotion, model on the workers, no file for strangers, and no call
+to a provider. Your checkout is only read.
 
 It shows that jobs run and files move, not that the better model wins. Where
 known faults of your code stop evaluation or promotion, the link is bridged:

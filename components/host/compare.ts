@@ -166,6 +166,7 @@ function compareInterpreter(facts: Facts): Drift[] {
   if (facts.lacksDataGuard) drift.push(missing(OTHER, "data guard", "installed", "missing"));
   if (facts.killGuard === "missing" || facts.killGuard === "outdated")
     drift.push(missing(OTHER, "kill guard", "installed", "missing"));
+  if (facts.lacksPortGuard) drift.push(missing(OTHER, "port guard", "installed", "missing"));
   if (facts.lacksObserver)
     drift.push(missing({ kind: "other", name: "observer" }, "observer", "installed", "missing"));
   if (facts.lacksRootVenv) drift.push(missing(PYTHON, "root's venv", "present"));

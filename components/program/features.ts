@@ -26,6 +26,7 @@ import { storageFeature } from "../features/machine/storage/feature";
 import { watchdogFeature } from "../features/machine/watchdog/feature";
 import { monitoringFeature } from "../features/monitoring/feature";
 import { pathsFeature } from "../features/paths/feature";
+import { openPortsFeature } from "../features/paths/openPorts/feature";
 import { firewallFeature } from "../features/paths/firewall/feature";
 import { relayFeature } from "../features/relay/feature";
 import { releaseChecksFeature } from "../features/releaseChecks/feature";
@@ -75,6 +76,7 @@ export const FEATURES: readonly Feature[] = [
   limitsFeature,
   servicesFeature,
   firewallFeature,
+  openPortsFeature,
   providerAccessFeature,
   presetFeature,
   faultsFeature,

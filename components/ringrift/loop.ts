@@ -4,6 +4,9 @@ import { LOOP_GUARDS } from "./loopGuards";
 
 export const LOOP_NAME = "training-loop";
 
+/** The loop's data server, its exchange of games, and its health server, which takes events. None asks for a login. */
+export const UNCHECKED_PORTS: readonly number[] = [8766, 8771, 8790];
+
 export const RINGRIFT_SERVICES = {
   [LOOP_NAME]: {
     command: "python scripts/master_loop.py",

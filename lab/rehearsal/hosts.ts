@@ -17,6 +17,7 @@ import {
   PLAIN_API,
   plantProviders,
 } from "./providers";
+import { IPV6_RANGE } from "./strangers";
 
 /** The hosts of hosts.yaml that have a part in the round. */
 export const LEADER = "hub-1";
@@ -88,6 +89,7 @@ export function stackSettings(isReal: boolean): Record<string, unknown> {
       ? { "p2p:healthSeconds": REAL_START_SECONDS }
       : { "p2p:services": { [LOOP_NAME]: { startSeconds: 2 } } }),
     "p2p:standby": { host: STANDBY, interval: 2 * interval },
+    "p2p:firewall": { allow: [IPV6_RANGE] },
     "p2p:repair": true,
     // A fence needs a minute at least, which the stand-in's quick round does not wait for.
     "p2p:failover": isReal ? { afterSeconds: 60 } : { afterSeconds: 15, fence: false },

@@ -5,7 +5,7 @@ import { notesOf, type Verdict, type Views } from "./links";
 
 /** The folder of rehearsal_notes.py, and the key and addresses of mock_providers.py. */
 export const HOST_FOLDER = "/var/tmp/rehearsal";
-const KEY = "invented-rehearsal-key";
+export const KEY = "invented-rehearsal-key";
 const API_ADDRESS = "127.0.0.2";
 export const PLAIN_API = "http://127.0.0.1:8089";
 export const API_CERTIFICATE = `${HOST_FOLDER}/api.crt`;

@@ -25,6 +25,7 @@ import {
 } from "./links";
 import { judgeProviders } from "./providers";
 import { type LinkResult, renderLink } from "./report";
+import { askAsStranger } from "./strangers";
 
 export interface RoundsPlan {
   readonly isReal: boolean;
@@ -70,6 +71,7 @@ export class Rounds {
     let round = await this.goRound(1, NO_VIEW);
     while (round.number < rounds && !this.hasFailed())
       round = await this.goRound(round.number + 1, this.viewOf(LEADER));
+    this.record(null, "no file for strangers", await askAsStranger(this.lab));
     if (diskPercent !== undefined)
       this.record(
         null,

@@ -1,6 +1,6 @@
 import { Lab } from "../../lab/fleet/lab";
 import { onLab } from "../onLab";
-import { LAST, rehearse, ROUND } from "./rehearse";
+import { LAST, rehearse, ROUND, STRANGERS } from "./rehearse";
 
 const ID = "rehsoak";
 
@@ -16,7 +16,7 @@ onLab("the rehearsal", () => {
       "--lose-leader",
     );
     expect(code === 0 ? "" : stderr).toBe("");
-    const links = [...ROUND, ...ROUND, "loss of the leader", ...ROUND.slice(0, 4), LAST];
+    const links = [...ROUND, ...ROUND, STRANGERS, "loss of the leader", ...ROUND.slice(0, 4), LAST];
     expect(states).toEqual(links.map((link) => [link, "ok"]));
   });
 });

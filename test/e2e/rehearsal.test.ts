@@ -13,7 +13,9 @@ import { judgeProviders } from "../../lab/rehearsal/providers";
 import { configOf } from "../../lab/rehearsal/rounds";
 import { root } from "../cli/run";
 import { onLab } from "../onLab";
-import { LAST, rehearse, ROUND } from "./rehearse";
+import { until } from "../../lab/fleet/until";
+import { askAsStranger } from "../../lab/rehearsal/strangers";
+import { LAST, rehearse, ROUND, STRANGERS } from "./rehearse";
 
 const ID = "rehtest";
 
@@ -28,7 +30,7 @@ onLab("the rehearsal", () => {
   it("goes round, and no program calls a provider although the hosts have keys", async () => {
     const { code, stderr, states } = await rehearse(ID, "--keep", "--fill-disk");
     expect(code === 0 ? "" : stderr).toBe("");
-    expect(states).toEqual([...ROUND, "clean-up", LAST].map((link) => [link, "ok"]));
+    expect(states).toEqual([...ROUND, STRANGERS, "clean-up", LAST].map((link) => [link, "ok"]));
   });
 
   it("finishes a slow copy of games, while the daemons kill by name", async () => {
@@ -66,6 +68,14 @@ onLab("the rehearsal", () => {
     });
   });
 
+  it("notices a data server that runs without the port guard", async () => {
+    const lab = Lab.attach(ID);
+    const serve = "setsid -f /usr/bin/python3 -ES scripts/aria2_data_sync.py serve --port 8100";
+    await inCheckout(lab, lab.machine(LEADER), `${serve} < /dev/null > /dev/null 2>&1`);
+    const fails = async () => (await askAsStranger(lab)).text.includes("port 8100 of hub-1");
+    expect(await until(fails, 60_000, 1000)).toBe(true);
+  });
+
   describe("on a new lab", () => {
     beforeEach(() => Lab.find(ID)?.down());
 
@@ -83,7 +93,10 @@ onLab("the rehearsal", () => {
         rmSync(checkout, { recursive: true }),
       );
       const stateOf = (link: string) => (/evaluation|promotion/.test(link) ? "bridged" : "ok");
-      expect([code, states]).toEqual([1, [...ROUND, LAST].map((link) => [link, stateOf(link)])]);
+      expect([code, states]).toEqual([
+        1,
+        [...ROUND, STRANGERS, LAST].map((link) => [link, stateOf(link)]),
+      ]);
     });
   });
 });

@@ -5,6 +5,7 @@ import { type Rehearsal } from "../../lab/rehearsal/report";
 import { fleetAsync, root } from "../cli/run";
 
 export const ROUND = LINKS.map(({ name }) => name);
+export const STRANGERS = "no file for strangers";
 export const LAST = "no call to a provider";
 
 export async function rehearse(id: string, ...options: string[]) {

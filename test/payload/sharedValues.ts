@@ -102,7 +102,10 @@ export const SHARED: Record<string, Record<string, unknown>> = {
     [`MARK in ${JSON.stringify(names.MANAGED)}`]: true,
   },
   "agent.phases.activate": { COMMAND_SECONDS: jsonIn("host/shell.ts", /COMMAND_SECONDS = (.*);/) },
-  "agent.python.guards": { KILL_GUARD_SWITCH: pathIn("killGuard.ts", /plain\(`(.*)`/) },
+  "agent.python.guards": {
+    KILL_GUARD_SWITCH: pathIn("killGuard.ts", /plain\(`(.*)`/),
+    NO_TAILSCALE: names.NO_TAILSCALE,
+  },
   "agent.release.leadership": { RUNNER },
   "agent.release.prepared": {
     [`digest_of(${JSON.stringify(CODE)})`]: codeDigest(CODE as unknown as PreparePresent),

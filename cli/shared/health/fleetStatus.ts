@@ -44,6 +44,7 @@ import {
   torchWarnings,
   uncheckedTorch,
 } from "../../../components/host/notes/jobs";
+import { describeOpenPorts } from "../../../components/host/notes/openPorts";
 import { textsOf } from "../../../components/host/notes/note";
 import { lacksStartFiles, startWarnings } from "../../../components/host/notes/start";
 import { volumeWarnings } from "../../../components/host/notes/volume";
@@ -278,6 +279,7 @@ function warningsOf(
     ...first,
     ...(facts.storage ?? []).map(describeStorage),
     ...(facts.lacksDataGuard ? [`${NO_DATA_GUARD}: run up`] : []),
+    ...(host.forwarded ? [describeOpenPorts(facts) ?? []].flat() : []),
     ...startWarnings(facts),
     ...diskWarnings(facts),
     ...textsOf(torchWarnings(facts)),

@@ -10,7 +10,9 @@ import {
 import { NODES } from "../../host/forwarderNames";
 import { EMPTY_PART } from "../../host/hostPart";
 import { withDaemonPython } from "../../host/names";
+import { isLoop } from "../../host/notes/loop";
 import { type HostPart, type TeamService } from "../../host/spec";
+import { UNCHECKED_PORTS } from "../../ringrift/loop";
 
 /** @param isFenced `p2p:failover.fence` */
 export function servicesPart(services: Services, host: DeployHostPlan, isFenced = false): HostPart {
@@ -40,6 +42,13 @@ function onHost(
   const leader = host.forwarded ? [host.name, NODES, FORWARDER_STATE] : [];
   // Nothing reads `fence`. It restarts the runner, which may be from a version that knows no fence.
   const ofLeader = { leader, ...(isFenced && { fence: true }) };
-  const program = { argv, environment: env, ...(hosts === "leader" ? ofLeader : {}) };
+  // Nothing reads `portGuard` either. It restarts a training loop that has started without that guard.
+  const mayBeLoop = isLoop(argv) || service.ports.some((port) => UNCHECKED_PORTS.includes(port));
+  const program = {
+    argv,
+    environment: env,
+    ...(hosts === "leader" && ofLeader),
+    ...(mayBeLoop && { portGuard: true }),
+  };
   return { name, program, memory, startSeconds };
 }

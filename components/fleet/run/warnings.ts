@@ -7,6 +7,7 @@ import { gpuNotes } from "../../host/facts/gpu";
 import { tailnetNotes } from "../../host/join";
 import { diskWarnings } from "../../host/notes/disk";
 import { displacedNotes } from "../../host/notes/displaced";
+import { NO_TAILSCALE } from "../../host/names";
 import { torchWarnings } from "../../host/notes/jobs";
 import { loopNotes } from "../../host/notes/loop";
 import { abridged, type Note } from "../../host/notes/note";
@@ -120,9 +121,18 @@ function firewallNotes({ prepare, activate }: HostSpecs, facts: Facts): Note[] {
       text: `${name} is active too: it must let in the same addresses as p2p:firewall, because our rules only block`,
       short: `${name} is active too, and must admit the fleet`,
     }));
-  if (isLoopback(listenOf(activate))) return [NO_FIREWALL];
+  if (isLoopback(listenOf(activate)))
+    return hasOpenHealthPort(activate, facts) ? [NO_FIREWALL] : [];
   const why = whyUnguarded(prepare, activate, facts);
   return why === undefined ? [] : [{ text: `exposed: ${why}` }];
+}
+
+/** Behind a forwarder, the port guard moves the health port to the loopback from the daemon's next start on. */
+function hasOpenHealthPort({ release, health }: ActivatePresent, { listening }: Facts): boolean {
+  return (
+    !release.launch.environment["PATH"]?.includes(NO_TAILSCALE) ||
+    listening.some(({ address, port }) => port === health.port + 2 && !isLoopback(address))
+  );
 }
 
 /** Says that a port is open which the plan took for closed. Where no rules are wanted, a finding of the inventory does. */

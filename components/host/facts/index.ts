@@ -288,6 +288,7 @@ export const factsSchema = z.object({
   proxy: proxyFact,
   /** One of our venvs would let the daemon's clean-up remove the data folder. */
   lacksDataGuard: z.boolean().optional(),
+  lacksPortGuard: z.boolean().optional(),
   /** The guard is `inactive` if it is switched off, or was installed after the daemon's start. An `outdated` one is in effect. */
   killGuard: z.enum(["missing", "outdated", "inactive", "active"]).optional(),
   /** Our own supervisord would run on the venv of a user other than root. */

@@ -10,7 +10,9 @@ import argparse
 import asyncio
 import json
 import logging
+import shutil
 import sqlite3
+import subprocess
 import sys
 import threading
 import time
@@ -28,10 +30,11 @@ from scripts.p2p.renting import provider_mock
 from scripts.p2p.settings import AI_SERVICE
 
 LOG = logging.getLogger("loop")
+DATA_SERVER_PAUSE_SECONDS = 30
 
 
 class OpenPage(BaseHTTPRequestHandler):
-    """Lists the models to anybody, where the real loop serves them."""
+    """Lists the models to anybody, where the real loop takes games and events."""
 
     def do_GET(self) -> None:
         """Answers every path alike."""
@@ -39,6 +42,14 @@ class OpenPage(BaseHTTPRequestHandler):
         self.send_response(200)
         self.end_headers()
         self.wfile.write(json.dumps({"stand_in": True, "models": models}).encode())
+
+
+def keep_data_server(port: str) -> None:
+    """Starts the data server with the `python` of PATH, and again whenever it stops."""
+    script = AI_SERVICE / "scripts" / "aria2_data_sync.py"
+    while shutil.which("python"):
+        subprocess.run(["python", script, "serve", "--port", port], check=False)
+        time.sleep(DATA_SERVER_PAUSE_SECONDS)
 
 
 def go_round(distributor: Distributor, config: str) -> None:
@@ -57,9 +68,11 @@ def main() -> None:
     configs = parser.parse_args().configs.split(",")
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s", stream=sys.stdout)
     environment.load_env_file(AI_SERVICE / ".env.local")
-    for port in knobs.text("LOOP_PORTS").split(","):
+    data_port, *ports = knobs.text("LOOP_PORTS").split(",")
+    for port in ports:
         server = ThreadingHTTPServer(("0.0.0.0", int(port)), OpenPage)
         threading.Thread(target=server.serve_forever, daemon=True).start()
+    threading.Thread(target=keep_data_server, args=[data_port], daemon=True).start()
     node = OwnNode()
     threading.Thread(target=watch_daemon, args=[node], daemon=True).start()
     monitor = UnifiedNodeHealthDaemon(locate_hosts_file(AI_SERVICE))

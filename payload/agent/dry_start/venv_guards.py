@@ -30,6 +30,13 @@ KILLS_NOTHING = """\
 import asyncio
 assert not asyncio.run(P2PAutoDeployer().run_daemon()), "the leader could kill other daemons"
 """
+BINDS = """\
+import socket, p2p_fleet_port_guard
+p2p_fleet_port_guard.bind_to_loopback("127.0.0.1", 8770)
+with socket.socket() as server:
+    server.bind(("0.0.0.0", 0))
+    assert server.getsockname()[0] == "127.0.0.1", "strangers could reach the daemon"
+"""
 KEEPS_LOOP = """\
 import asyncio
 assert asyncio.BaseEventLoop.run_forever.__module__ == "p2p_fleet_observer", "nothing is observed"
@@ -39,6 +46,7 @@ assert asyncio.run(asyncio.sleep(0, True)), "the event loop does not work"
 EFFECTS = {
     ("p2p_fleet_data_guard", "disk_monitor.py"): KEEPS_DATA,
     ("p2p_fleet_kill_guard", "p2p_orchestrator.py"): KILLS_NOTHING,
+    ("p2p_fleet_port_guard", "p2p_orchestrator.py"): BINDS,
     ("p2p_fleet_observer", "p2p_orchestrator.py"): KEEPS_LOOP,
 }
 

@@ -228,6 +228,7 @@ def collect(request, modules, packed):
     guarded(facts, "jobs", lambda: dict(runtime.fact(request), linger=linger.fact(request["user"])))
     guarded(facts, "lacksDataGuard", lambda: bool(guards.data_guard.unguarded_venvs()))
     guarded(facts, "killGuard", lambda: guards.kill_guard_fact(started))
+    guarded(facts, "lacksPortGuard", lambda: bool(guards.port_guard.unguarded_venvs()))
     guarded(facts, "lacksObserver", lambda: bool(guards.observer.unguarded_venvs()))
     guarded(facts, "lacksRootVenv", lambda: "python" in request and root_python.is_missing(request["python"]))
     guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"], contents.ours(), request["user"]))

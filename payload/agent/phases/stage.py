@@ -12,7 +12,7 @@ with open(sys.argv[2]) as stream:
 exec(zlib.decompressobj().decompress(binascii.a2b_base64(p[:8000])).split(bytes(1))[0])
 """
 # Probes and releases need the text of these. Without it beside their code, each would unpack all sources.
-READ_AS_TEXT = ("data_guard_hook.py", "descent.py", "job_score.py", "kill_guard_hook.py", "mounts.py", "preferred_leader.py", "start_check.py")
+READ_AS_TEXT = ("data_guard_hook.py", "descent.py", "job_score.py", "kill_guard_hook.py", "mounts.py", "port_guard_hook.py", "preferred_leader.py", "start_check.py")
 READ_AS_TEXT += tuple("observer_%s.py" % part for part in ("files", "gil", "memory", "pool", "stacks", "stalls", "start"))
 
 

@@ -1,8 +1,8 @@
 """
 Installs guards into all of the daemon's venvs. A guard is a module, plus a .pth file that loads it
 into certain RingRift scripts. The data guard stops the disk clean-up from deleting the data folder.
-The kill guard stops the leader from killing other hosts' daemons. The observer, which
-records stalls, is loaded in the same way.
+The kill guard stops the leader from killing other hosts' daemons. The port guard keeps their
+servers from answering strangers. The observer, which records stalls, is loaded in the same way.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from agent.observer import (
     observer_start,
 )
 from agent.paths import BASE, KEPT_VENVS, NEXT_VENV, OBSERVER, PREVIOUS_VENV, VENV
-from agent.python import data_guard_hook, kill_guard_hook
+from agent.python import data_guard_hook, kill_guard_hook, port_guard_hook
 from agent.system import files
 
 TYPE_CHECKING = False
@@ -32,6 +32,8 @@ if TYPE_CHECKING:
 
 # The line `off` in this file disables the kill guard (components/fleet/takeover/killGuard.ts).
 KILL_GUARD_SWITCH = BASE + "/kill-guard"
+# This folder is on the PATH of a daemon with a forwarder (components/host/names.ts).
+NO_TAILSCALE = BASE + "/no-tailscale"
 # The start of a process is known only to about a second.
 START_SLACK_SECONDS = 2
 # These are expressions for a .pth file. After `python -m`, only `orig_argv` has the module's name.
@@ -105,6 +107,12 @@ class Guard:
 # Each clean-up is a new process, so this guard works without a restart of the daemon.
 data_guard = Guard("data guard", [data_guard_hook], f"{SCRIPT} == 'disk_monitor.py'", "sys.argv[0]")
 kill_guard = Guard("kill guard", [kill_guard_hook], IS_DAEMON_OR_LOOP, repr(KILL_GUARD_SWITCH))
+port_guard = Guard(
+    "port guard",
+    [port_guard_hook],
+    f"({IS_DAEMON_OR_LOOP} or {SCRIPT} == {port_guard_hook.DATA_SERVER!r})",
+    f"{SCRIPT}, {NO_TAILSCALE!r}",
+)
 observer = Guard(
     "observer",
     [
@@ -119,7 +127,7 @@ observer = Guard(
     IS_DAEMON_OR_LOOP,
     repr(OBSERVER),
 )
-ALL = (data_guard, kill_guard, observer)
+ALL = (data_guard, kill_guard, port_guard, observer)
 
 
 def is_installed(path: str, data: bytes) -> bool:
