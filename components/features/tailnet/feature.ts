@@ -61,6 +61,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
     revise: (seen) => tailnet.revise(seen),
     publish: () => tailnet.updatePolicy(),
     async register(tasks) {
+      await tailnet.mergeLatestPolicy();
       const maySkipPolicy = partial.maySkip(...POLICY_RESOURCE);
       if (isChangeHeld(before)) tailnet.holdPolicy("while the hosts' changes are held");
       else if (tasks.some((task) => partial.leavesOut(task.name) && movesPort(task))) {
@@ -71,7 +72,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
         tailnet.holdPolicy("because --target or --exclude may leave its resource out");
       }
       const mayRevoke = !isChangeHeld(before) && !maySkipPolicy;
-      return tailnet.register(await tailnet.review(tasks, mayRevoke));
+      return tailnet.register(tasks, mayRevoke);
     },
     notices: () => [...tailnet.notices, ...notices],
     addresses: (end) => ({ devices: deviceAddresses(devicesOf(end, previous.devices)) }),

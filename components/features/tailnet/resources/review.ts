@@ -9,7 +9,7 @@
 import { type FleetId, voterTag } from "../../../../hosts/plan/fleetId";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { type Notice, notice } from "../../../fleet/conditions/notice";
-import { fixThenUp } from "../../../fleet/conditions/step";
+import { ALL_HOSTS, change, fixThenUp } from "../../../fleet/conditions/step";
 import { announce, announceList, planOutside } from "../../../fleet/resources/previewLog";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
@@ -41,6 +41,14 @@ const POLICY_HELD = condition({
   step: () => fixThenUp("Change the tailnet's policy, or the setting that the first line names"),
 });
 
+const POLICY_EDITED = condition({
+  code: "tailnet-policy-edited",
+  light: "yellow",
+  text: "The tailnet's policy may have been edited during the run, and was left unchanged.",
+  remedy: "run up again",
+  step: () => change("To merge the fleet's rules into the tailnet's latest policy", ALL_HOSTS),
+});
+
 export interface Review {
   readonly start: RunStart;
   readonly context: PolicyContext;
@@ -49,6 +57,8 @@ export interface Review {
   readonly team: TeamDevices;
   /** This is false if no access may be revoked: the whole inventory change is held, or the engine may skip the policy. */
   readonly mayRevoke: boolean;
+  /** True if the live policy may no longer be the survey's. */
+  readonly isStale: boolean;
 }
 
 export interface Reviewed {
@@ -95,7 +105,8 @@ export async function reviewChanges(
   if (losses.length > 0) announceList("tailnet", "this access ends", losses.map(lossLine));
   if (decision?.kind === "write" && "why" in survey.devices)
     announce(`tailnet: what devices outside the fleet lose is not known: ${survey.devices.why}`);
-  const entry = policyHold?.waits === false ? TAILNET_CUT_OFF : POLICY_HELD;
+  const usual = review.isStale ? POLICY_EDITED : POLICY_HELD;
+  const entry = policyHold?.waits === false ? TAILNET_CUT_OFF : usual;
   return { tasks: guarded.tasks, decision, notices: why === undefined ? [] : [notice(entry, why)] };
 }
 
@@ -141,10 +152,10 @@ async function heldPolicy(
   why: string,
   live: string | null,
   stayingPeers: readonly Peer[],
-  { context, api, mayRevoke }: Review,
+  { context, api, mayRevoke, isStale }: Review,
 ): Promise<PolicyDecision> {
   const text =
-    live !== null && mayRevoke
+    live !== null && mayRevoke && !isStale
       ? withRevocations(live, wantedFleetPolicy(context), stayingPeers)
       : live;
   if (text === null || text === live) return { kind: "held", why };
@@ -155,7 +166,7 @@ async function heldPolicy(
 }
 
 function announceDevices(
-  { tasks, change }: GuardedChange,
+  { tasks, change: { changed } }: GuardedChange,
   hosts: HostDevices,
   fleetId: FleetId,
 ): void {
@@ -173,7 +184,7 @@ function announceDevices(
       "irreversible",
       retaggedHosts,
     );
-  const renamed = [...change.changed].flatMap(([name, { dnsName }]) => {
+  const renamed = [...changed].flatMap(([name, { dnsName }]) => {
     const before = hosts.get(name)?.peer.dnsName;
     return before === dnsName ? [] : [`${before} becomes ${dnsName}`];
   });

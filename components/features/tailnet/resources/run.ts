@@ -32,7 +32,7 @@ import { nodeKeyNotices } from "../run/nodeKeys";
 import { unreadNotices } from "../run/notices";
 import { policyDecision, type TailnetContext, wantedFleetPolicy } from "../run/policy";
 import { TeamDevices } from "../run/teamDevices";
-import { type TailnetSurvey, surveyTailnet } from "../survey";
+import { type ApiResult, apiResultOf, type TailnetSurvey, surveyTailnet } from "../survey";
 import { deployedHosts } from "../tags";
 import { KeyRevocation } from "./keyRevocation";
 import { wantedKeys } from "./keys";
@@ -61,6 +61,8 @@ export class TailnetRun {
   private registered: Registered | undefined;
   private readonly revocation: KeyRevocation;
   private retagging: Retagging | undefined;
+  /** True if the live policy may differ from the survey's, so that nothing which is made from that may be written. */
+  private isPolicyStale = false;
   /** Says why the policy is held. `review` fills this in. */
   notices: readonly Notice[] = [];
 
@@ -69,7 +71,7 @@ export class TailnetRun {
     public team: TeamDevices,
     private context: TailnetContext,
     private readonly api: TailnetApi | null,
-    readonly survey: TailnetSurvey,
+    public survey: TailnetSurvey,
     private decision: PolicyDecision | null,
     /** Keys for start scripts that were checked with the API. */
     private readonly checkedKeys: readonly CheckedKey[],
@@ -125,6 +127,36 @@ export class TailnetRun {
     this.decision = await policyDecision(this.context, this.survey, this.api);
   }
 
+  /** Decides again if somebody has edited the policy while the hosts were probed. */
+  async mergeLatestPolicy(): Promise<void> {
+    const policy = this.decision && (await this.editedPolicy());
+    if (!policy) return;
+    const entriesIn = (survey: Pick<TailnetSurvey, "policy">) =>
+      fleetsIn(survey).find(({ fleetId }) => fleetId === this.start.plan.fleetId);
+    // The run has found out whose the fleet's entries are only for their former text.
+    if ("why" in policy || !isDeepStrictEqual(entriesIn({ policy }), entriesIn(this.survey)))
+      return this.holdStalePolicy(policy);
+    this.survey = { ...this.survey, policy };
+    this.decision = await policyDecision(this.context, this.survey, this.api);
+  }
+
+  /** Reads the policy again. Returns undefined if it is still the survey's, and in a preview, which writes nothing. */
+  private async editedPolicy(): Promise<ApiResult<string> | undefined> {
+    if (!this.api || pulumi.runtime.isDryRun()) return undefined;
+    const policy = await apiResultOf(this.api.policy());
+    return isDeepStrictEqual(policy, this.survey.policy) ? undefined : policy;
+  }
+
+  private holdStalePolicy(latest: ApiResult<string>): void {
+    const cause =
+      "why" in latest
+        ? `it could not be read again: ${latest.why}`
+        : "it was edited during this run";
+    this.isPolicyStale = true;
+    const why = `the tailnet's policy is left unchanged until the next run, because ${cause}`;
+    this.decision = { kind: "held", why };
+  }
+
   /** Returns when the keys for start scripts expire, by description. */
   expiries(): Record<string, string> {
     return expiriesOf(this.classKeys());
@@ -177,7 +209,7 @@ export class TailnetRun {
   }
 
   /** Holds the changes that would cut somebody off, and returns the tasks that may go ahead. */
-  async review(tasks: readonly Task[], mayRevoke: boolean): Promise<readonly Task[]> {
+  private async review(tasks: readonly Task[], mayRevoke: boolean): Promise<readonly Task[]> {
     const allTasks = tasks.map((task) => this.postponeIfNoKey(task));
     // A host whose login has to wait needs its old tag after this run too. The others need theirs only during it.
     const lasting = await this.withOldTagsOf(allTasks.filter((task) => !isJoining(task)));
@@ -193,6 +225,7 @@ export class TailnetRun {
       survey,
       team,
       mayRevoke,
+      isStale: this.isPolicyStale,
     });
     this.decision = reviewed.decision;
     this.notices = reviewed.notices;
@@ -216,11 +249,19 @@ export class TailnetRun {
       this.decision = retagging.final;
   }
 
-  /** Revokes the keys that are due, and registers the resources. */
-  async register(tasks: readonly Task[]): Promise<Task[]> {
+  /** Reviews the changes, revokes the keys that are due, and registers the resources. */
+  async register(wanted: readonly Task[], mayRevoke: boolean): Promise<Task[]> {
+    let tasks = await this.review(wanted, mayRevoke);
+    await this.revocation.revoke(this.context, this.api);
+    // The provider writes without an ETag, so this is the last chance to notice an edit.
+    const edited = this.writesPolicy && (await this.editedPolicy());
+    if (edited) {
+      this.holdStalePolicy(edited);
+      this.retagging = undefined;
+      tasks = await this.review(wanted, mayRevoke);
+    }
     const { context, api, survey, decision, checkedKeys, team } = this;
     const allTasks = tasks.map((task) => this.postponeIfNoKey(task));
-    await this.revocation.revoke(context, api);
     const snapshot = { context, api, survey, decision, checkedKeys, team };
     this.registered = await registerTailnet(snapshot, tasks, allTasks, this.classKeys());
     return this.registered.tasks;
