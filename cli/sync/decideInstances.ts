@@ -122,6 +122,7 @@ function updateHost(
   const hasValues = Object.keys(values).length > 0;
   const reasons = [
     ...(hasValues ? [reason] : []),
+    ...("p2p_key_generation" in values ? ["it gets a new certificate"] : []),
     ...(hasValues || isNamed ? [] : [`it is ${title}'s ${instance.id}`]),
     ...Object.values(scope).map((value) => `it is in ${value}`),
     ...(PRICE_KEY in price ? [`its hourly price is ${price[PRICE_KEY]}`] : []),

@@ -25,6 +25,7 @@ const FIELDS: readonly HostField[] = [
   field("gpu", [...SSH, ...INSTANCE_ID_KEYS]),
   field("status", [...SSH, ...INSTANCE_ID_KEYS]),
   field("note", ["status"]),
+  field("p2p_key_generation", SSH),
 ];
 
 export interface EditedEntries {

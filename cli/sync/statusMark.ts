@@ -12,7 +12,12 @@ export interface StatusValues {
   readonly status?: string;
   /** null removes the note. */
   readonly note?: string | null;
+  readonly p2p_key_generation?: string;
 }
+
+/** A run revokes the certificate of a terminated host for good, so the host needs a new one to return. */
+const afterTermination = ({ status, keyGeneration = 1 }: Host): StatusValues =>
+  status.word === "terminated" ? { p2p_key_generation: String(keyGeneration + 1) } : {};
 
 /**
  * Returns the values that make a run skip the host, or none if it has them already, or if a user has disabled it.
@@ -20,23 +25,28 @@ export interface StatusValues {
  * @param today such as `2026-11-30`
  */
 export function markHost(
-  { status, note }: Host,
+  host: Host,
   wanted: MarkedStatus,
   title: string,
   today: string,
 ): StatusValues {
+  const { status, note } = host;
   const isOurs = MARK.test(note);
   const isDone = status.word === wanted;
   if (status.kind !== "active" && (isDone || !isOurs)) return {};
   const mark = `seen ${SEEN[wanted]} at ${title} on ${today} (fleet sync)`;
   const own = note.replace(MARK, "");
-  return { status: wanted, note: own === "" ? mark : `${own}; ${mark}` };
+  return { status: wanted, note: own === "" ? mark : `${own}; ${mark}`, ...afterTermination(host) };
 }
 
 /** Reverts our own mark; a user's own values stay. */
-export function unmarkHost({ status, note }: Host): StatusValues {
+export function unmarkHost(host: Host): StatusValues {
+  const { status, note } = host;
   if (!MARK.test(note)) return {};
   const own = note.replace(MARK, "").replace(/^; /, "");
   const isOurs = status.kind === "inactive" && Object.hasOwn(SEEN, status.word);
-  return { ...(isOurs ? { status: "ready" } : {}), note: own === "" ? null : own };
+  return {
+    ...(isOurs ? { status: "ready", ...afterTermination(host) } : {}),
+    note: own === "" ? null : own,
+  };
 }

@@ -82,7 +82,7 @@ async function declarationOf(
   const { config, plan, shardPlan, inventory, previous } = start;
   const features = await Features.begin(FEATURES, start, OFFLINE);
   const options = features.extend(await goalOptions(start, features));
-  const { identity } = (await identityOf(features.runs)?.outputs()) ?? {};
+  const { identity, certificates } = (await identityOf(features.runs)?.outputs()) ?? {};
   const deployed = config.state === "present" ? deployedHosts(shardPlan) : [];
   const outputs = planOutputs(plan, inventory, { nodes: {}, entry: null });
   const converged = ({ name, authKey }: DeployHostPlan) =>
@@ -121,6 +121,7 @@ async function declarationOf(
     outputs: {
       ...outputs,
       identity,
+      certificates,
       inputs,
       hosts: Object.fromEntries(installed.map(converged)),
       leader: {

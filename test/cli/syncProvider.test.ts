@@ -112,8 +112,24 @@ describe("fleet sync with a provider's list", () => {
     );
     expect(sync(marked, [stopped], { today: "2026-12-05" }).text).toBe(marked);
     const back = sync(marked, [running(4711001, 40001), running(4711002, 40002)]);
-    expect(back.text).toBe(FILE.replace("4711002\n", "4711002\n      status: ready\n"));
-    expect(back.changes.map(({ reason }) => reason)).toEqual(["it runs again", "it runs again"]);
+    expect(back.text?.replace("      p2p_key_generation: 2\n", "")).toBe(
+      FILE.replace("4711002\n", "4711002\n      status: ready\n"),
+    );
+    expect(back.changes.map(({ reason }) => reason)).toEqual([
+      "it runs again",
+      "it runs again, it gets a new certificate",
+    ]);
+  });
+
+  it("raises the generation each time a host returns from terminated, also as a stopped one", () => {
+    const [first, second] = [running(4711001, 40001), running(4711002, 40002)];
+    const stopped = { id: 4711002, actual_status: "stopped" };
+    let text = FILE;
+    const generations = [[], [second], [], [stopped], [second]].map((listed) => {
+      text = sync(text, [first, ...listed]).text ?? "";
+      return loadInventory(text, "f.yaml").fleet?.hosts.get("vast-b")?.keyGeneration;
+    });
+    expect(generations).toEqual([undefined, 2, 2, 3, 3]);
   });
 
   it("leaves a host that was disabled by hand unchanged, and warns that its machine still runs", () => {

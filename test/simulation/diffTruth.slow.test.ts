@@ -101,6 +101,16 @@ it("tells the truth about a provider's only host from one status to the next", a
   delete stack.settings["p2p:cloudflare"];
   stack.edit("w1", { provider: "vultr" });
   let run = await stack.up();
-  for (const status of ["maintenance", "ready", "offline", "stopped", "retired", "ready"])
+  for (const status of ["maintenance", "ready", "offline", "stopped", "retired"])
     run = await expectTruth(stack, run, () => stack.edit("w1", { status }));
+  const retired = await declare(sourcesOf(stack));
+  const planOf = async (changes: Record<string, unknown>) => {
+    stack.edit("w1", changes);
+    const plan = comparePlans(retired, await declare(sourcesOf(stack), retired));
+    return plan.entries.map(({ text }) => text).join();
+  };
+  expect(await planOf({ status: "ready" })).toContain("held until you raise");
+  expect(await planOf({ p2p_key_generation: 2 })).not.toContain("held until you raise");
+  stack.edit("w1", { status: "retired" });
+  await expectTruth(stack, run, () => stack.edit("w1", { status: "ready" }));
 });

@@ -22,7 +22,7 @@ import { loopbacksOf, numbersOf } from "../../fleet/plan/loopbacks";
 import { peerListChange, roleChanges, roleOf, type Roles } from "../../fleet/plan/roles";
 import { entries } from "./entries";
 import { hostDiff } from "./hostDiff";
-import { DEVICE_DELETED, idleHosts, mayBeInstalled } from "./idleHosts";
+import { DEVICE_DELETED, idleHosts, mayBeInstalled, returnsWithSameKey } from "./idleHosts";
 import { inventoryEntries, isEdited } from "./inventoryKeys";
 import { propertyChanges } from "./properties";
 import { teamPolicyChanges } from "./teamPolicy";
@@ -134,8 +134,13 @@ function arrival(
     before && mayBeInstalled(plan.name, before)
       ? "; if it was deployed before, it keeps its device and tunnel"
       : "";
+  const once = plan.selfManaged ? ", once you install its folder" : "";
+  const held =
+    before && returnsWithSameKey(host, before)
+      ? "; if a run has revoked it, it is held until you raise its p2p_key_generation"
+      : "";
   return [
-    { text: `joins as ${role}${plan.selfManaged ? ", once you install its folder" : ""}${unless}` },
+    { text: `joins as ${role}${once}${unless}${held}` },
     ...installationChanges(prepare, activate.release, after.plan),
   ];
 }

@@ -2,6 +2,7 @@
 
 import { isGone } from "../../../hosts/plan/action";
 import { type PlanEntry } from "../../fleet/common/planTypes";
+import { keySourceOf, withoutComment } from "../../fleet/membership/certificates";
 import { DROPPED, REMOVED } from "../../fleet/plan/entries";
 import { entries } from "./entries";
 import { isEdited } from "./inventoryKeys";
@@ -86,4 +87,15 @@ export function mayBeInstalled(name: string, { plan, inventory }: Declaration): 
   const host = plan.hosts.get(name);
   if (host?.action === "deploy" || isGone(host)) return false;
   return host?.action === "refused" || mayHaveRun(inventory.fleet?.hosts.get(name));
+}
+
+/** Returns whether a host whose entry was marked as gone would get its former certificate. */
+export function returnsWithSameKey(
+  { plan, fingerprint }: DeclaredHost,
+  before: Declaration,
+): boolean {
+  const old = before.inventory.fleet?.hosts.get(plan.name);
+  if (!old || fingerprint === undefined || !isGone(before.plan.hosts.get(plan.name))) return false;
+  const { hostKey, generation } = keySourceOf(plan);
+  return hostKey === withoutComment(old.ssh.hostKey) && generation <= (old.keyGeneration ?? 1);
 }

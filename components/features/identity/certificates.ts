@@ -1,6 +1,7 @@
 /** Deterministic certificates: every run makes the same bytes, so they need no state and cause no diff. */
 
 import { createHash } from "node:crypto";
+import { withoutComment } from "../../fleet/membership/certificates";
 import { deriveBytes, deriveKey } from "./keys";
 import { type CertificateRequest, type Issuer } from "./request";
 
@@ -66,6 +67,5 @@ export function certificatePlaceholder(
 }
 
 function keyLabel({ name, hostKey, generation }: NodeRequest): (string | number)[] {
-  const withoutComment = (hostKey ?? "").trim().split(/\s+/).slice(0, 2).join(" ");
-  return ["node", name, withoutComment, generation];
+  return ["node", name, withoutComment(hostKey), generation];
 }

@@ -27,14 +27,20 @@ export const identityFeature: Feature = async (start, before = []) => {
 identityFeature.needs = [membershipFeature];
 
 /** Runs the feature without forwarders. It holds a partial run that turns them off, which would cut off the other hosts. */
-function withoutIdentity({ config, previous: { identity }, partial }: RunStart): FeatureRun {
-  if (!identity || config.fromVoters) return {};
-  const outputs = () => Promise.resolve({ identity });
-  // A host that the uninstall misses keeps its certificate.
-  if (config.state === "absent") return { outputs };
-  if (!partial.isPartial) return {};
+function withoutIdentity({ config, previous, partial }: RunStart): FeatureRun {
+  if (config.fromVoters) return {};
+  const { identity, certificates } = previous;
+  const isHeld = identity !== undefined && config.state === "present" && partial.isPartial;
+  // A host that an uninstall misses keeps its certificate.
+  const keepsList = isHeld || config.state === "absent";
   return {
-    register: (tasks) => Promise.resolve(partial.holdAll("the forwarders are turned off", tasks)),
-    outputs,
+    register: (tasks) =>
+      Promise.resolve(isHeld ? partial.holdAll("the forwarders are turned off", tasks) : tasks),
+    // The revocations count again when the forwarders return.
+    outputs: () =>
+      Promise.resolve({
+        ...(identity && keepsList && { identity }),
+        ...(certificates && { certificates }),
+      }),
   };
 }

@@ -6,11 +6,13 @@ import { hostPort } from "../../../hosts/plan/addresses";
 import { brokerSources } from "../../../hosts/plan/firewall";
 import { type Broker, brokerName } from "../../../hosts/plan/mailboxes";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { certificatesAfter, replacingKeys } from "../../fleet/membership/certificates";
 import { textOf } from "../../fleet/resources/secretText";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { replacesSecret } from "../../fleet/run/leftOut";
 import { type Task } from "../../fleet/run/task";
 import { brokerOf, type RelaySettings } from "../../fleet/settings/features/relay";
+import { slowDigest } from "../../host/digest";
 import { joinParts } from "../../host/hostPart";
 import { keyGenerations } from "../identity/members";
 import { certificateOf, loginAt, passwordAt } from "./logins";
@@ -34,7 +36,9 @@ async function externalBroker({ config, partial }: RunStart, broker: Broker): Pr
   const url = config.relayUrl ? (await textOf(config.relayUrl)).trim() : "";
   const why = whyUnusableUrl(broker.kind, url);
   if (why !== undefined) throw new RelayError(why);
-  const logins = keyed(url, JSON.stringify({ [brokerName(broker)]: { url } }));
+  const text = JSON.stringify({ [brokerName(broker)]: { url } });
+  // A person may have chosen the password.
+  const logins = { text, digest: slowDigest(text, "p2p relay file") };
   const isReplaced = (task: Task): boolean => replacesSecret(task, RELAY_LOGINS);
   return {
     part: (host) => loginsPart(host, logins),
@@ -62,10 +66,12 @@ async function brokersOnRelays(
   );
   const generations = keyGenerations(plan, previous.identity?.nodes, partial.leftOut);
   const nodes = [...generations.keys()].sort();
-  const userAt = (relay: string, node: string) => ({
-    node,
-    password: passwordAt(secret, relay, node, generations.get(node)),
-  });
+  const certificates = certificatesAfter(previous.certificates, plan, partial.leftOut);
+  const hostKeys = replacingKeys(certificates);
+  const userAt = (relay: string, node: string) => {
+    const generation = certificates.issued[node]?.generation ?? generations.get(node);
+    return { node, password: passwordAt(secret, relay, node, generation, hostKeys.get(node)) };
+  };
   const serverOn = ({ host, tls }: (typeof relays)[number]) =>
     serverPart(host, {
       kind: broker.kind,

@@ -10,10 +10,20 @@ function derived(secret: string, purpose: string, ...parts: readonly string[]): 
     .digest();
 }
 
-/** @param generation the node's `p2p_key_generation` */
-export function passwordAt(secret: string, relay: string, node: string, generation = 1): string {
+/**
+ * @param generation the node's `p2p_key_generation`
+ * @param hostKey the node's SSH key, if another machine has had its name, and so knows the password without that key
+ */
+export function passwordAt(
+  secret: string,
+  relay: string,
+  node: string,
+  generation = 1,
+  hostKey?: string,
+): string {
   const later = generation === 1 ? [] : [String(generation)];
-  return derived(secret, "password", relay, node, ...later)
+  const machine = hostKey === undefined ? [] : [`key ${hostKey}`];
+  return derived(secret, "password", relay, node, ...later, ...machine)
     .toString("hex")
     .slice(0, 40);
 }

@@ -5,6 +5,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Outcome } from "../conditions/outcome";
 import { PROBE_OFF } from "../conditions/probe";
 import { isolatedNodes, withIsolated } from "../report/isolation";
+import { heldIfRevoked } from "../membership/revokedEntries";
 import { type FleetConfig } from "../run/fleetConfig";
 import { type Members, type RunEnd, type RunStart } from "../run/hooks";
 import { outcomesOf, withMember } from "../run/outcomes";
@@ -34,7 +35,8 @@ export function endOfRun(
     .map((outcome) => withMember(outcome, members.get(outcome.host), start.plan))
     .map((outcome) =>
       start.config.probe ? outcome : unprobedOutcome(outcome, members.has(outcome.host)),
-    );
+    )
+    .map((outcome) => heldIfRevoked(outcome, start));
   const mayStillRun = mayStillRunOn(start.plan, start.config, outcomes);
   return { tasks, results, members, outcomes, mayStillRun };
 }

@@ -6,6 +6,8 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Connector } from "../../host/connector";
 import { withLockedMacs } from "../../host/sudoPassword";
 import { findingRemarks } from "../common/findings";
+import { lastCertificates, revokedEntries } from "../membership/certificates";
+import { withoutRevoked } from "../membership/revokedEntries";
 import { guardNetwork } from "../network/resources";
 import { ConfigError } from "../resources/config";
 import { InventoryRunError, type Planned, withFailover } from "../resources/inventory";
@@ -17,8 +19,10 @@ import { type PartialRun } from "../run/leftOut";
 import { hasCertificates, type PreviousRun, previousRun } from "../run/previousRun";
 import { shardPlanOf } from "../run/shard/parts";
 import { missingIdentitySecret } from "../settings/identitySecret";
+import { planOptionsOf } from "../settings/planOptions";
 import { sharedSecretError } from "../settings/sharedSecret";
 import { strayNames } from "../settings/strayNames";
+import { readState } from "../state/read";
 import { findMistakes } from "./mistakes";
 
 /** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */
@@ -27,13 +31,9 @@ export async function beginRun(
   planned: Planned,
   connector: Connector,
 ): Promise<RunStart> {
-  const previous = {
-    ...previousRun(baseConfig.scope.lastOutputs),
-    ...baseConfig.fromVoters?.numbers,
-  };
+  const previous = readPrevious(baseConfig, planned);
   if (baseConfig.state === "present") requireCertificates(baseConfig, previous);
-  const failover = previous.leader?.failover;
-  const { text, inventory, plan: wanted } = withFailover(planned, baseConfig, failover);
+  const { text, inventory, plan: wanted, revoked } = planWithState(planned, baseConfig, previous);
   const plans = await plansOf(wanted, baseConfig, connector);
   reportFindings(inventory, baseConfig, plans.plan);
   const known = { ...plans, text, config: baseConfig, connector, inventory, previous };
@@ -46,11 +46,28 @@ export async function beginRun(
   };
   const config = { ...baseConfig, limit, firewall };
   const now = new Date().toISOString();
-  const start = { ...plans, text, config, connector, inventory, previous, partial, now };
+  const start = { ...known, config, partial, now, revoked };
   // The run keeps the last relays and firewall if the new ones would cut nodes off.
   const { kept, notice: cutOff } = (await guardNetwork(start)) ?? {};
   const keptPlans = kept && (await plansOf(kept.plan, kept.config, connector));
   return { ...start, ...kept, ...keptPlans, ...mistakes, cutOff };
+}
+
+function readPrevious({ scope, fromVoters }: FleetConfig, { inventory }: Planned): PreviousRun {
+  const stored = { ...previousRun(scope.lastOutputs), ...fromVoters?.numbers };
+  const { inputs } = stored.certificates ? {} : readState(scope.lastOutputs, "inputs");
+  return { ...stored, certificates: lastCertificates(stored, inputs?.inventory, inventory.fleet) };
+}
+
+/** Corrects the inventory's plan by what the stack remembers: a failover, and revoked certificates. */
+function planWithState(planned: Planned, config: FleetConfig, previous: PreviousRun) {
+  const failedOver = previous.leader?.failover;
+  const written = withFailover(planned, config, failedOver);
+  if (config.state === "absent" || !config.paths) return { ...written, revoked: undefined };
+  const revoked = revokedEntries(written.plan, previous.certificates);
+  const options = planOptionsOf({ ...config, failedOver });
+  const inventory = withoutRevoked(written.inventory, options, revoked);
+  return { text: written.text, inventory, plan: inventory.plan ?? written.plan, revoked };
 }
 
 /** @throws ConfigError if the stack has settings for the former shared secret, or its forwarders lack their secret */

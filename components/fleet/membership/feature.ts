@@ -27,6 +27,7 @@ import { formerName, sharedCheckouts, sharedCheckoutText } from "./machines";
 import { HELD, votersLine, VOTERS_UNFINISHED, VOTERS_UNSAFE } from "./messages";
 import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./outputs";
 import { isFirstRun, whyNotThisId } from "./owner";
+import { holdIfRevoked, revokedNotices } from "./revokedEntries";
 import { runningOf, type Seen } from "./running";
 import { inSafeOrder } from "./tasks";
 import { holdForTypos, withoutTypos } from "./typos";
@@ -89,7 +90,8 @@ class Membership implements FeatureRun {
   }
 
   register(given: readonly Task[]): Promise<readonly Task[]> {
-    const tasks = given.map((task) => holdForVanished(holdForTypos(task, this.start), this.start));
+    const holds = [holdIfRevoked, holdForTypos, holdForVanished];
+    const tasks = given.map((task) => holds.reduce((held, apply) => apply(held, this.start), task));
     const free = tasks.filter(
       ({ facts, activate }) => facts && activate.decision.kind !== "waiting",
     );
@@ -121,6 +123,7 @@ class Membership implements FeatureRun {
     const renamed = renames.map(({ former }) => former);
     return [
       ...vanishedNotices(this.start),
+      ...revokedNotices(this.start),
       ...droppedNotices(plan, known, voters, [...renamed, ...partial.leftOut]),
       ...renames.map(({ former, name }) =>
         note(

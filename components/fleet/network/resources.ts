@@ -14,6 +14,7 @@ import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../common/overrides";
 import { condition } from "../conditions/catalogue";
 import { type Notice, notice, withAdvice } from "../conditions/notice";
 import { fixThenUp } from "../conditions/step";
+import { withoutRevoked } from "../membership/revokedEntries";
 import { ConfigError } from "../resources/config";
 import { wasDeployed } from "../run/dropped";
 import { type FleetConfig } from "../run/fleetConfig";
@@ -115,10 +116,8 @@ function planWith(last: NetworkChoices, start: RunStart): Choices | undefined {
     firewall: firewallWithout(wanted, last.withoutFirewall),
   };
   const options = planOptionsOf({ ...config, failedOver: leader?.failover });
-  const { plan, fleet } = loadInventory(text, config.inventory, {
-    ...options,
-    pathKeys: last.inventory,
-  });
+  const loaded = loadInventory(text, config.inventory, { ...options, pathKeys: last.inventory });
+  const { plan, fleet } = withoutRevoked(loaded, options, start.revoked);
   return plan && { config, plan, inventory: { ...inventory, plan, fleet } };
 }
 

@@ -95,7 +95,7 @@ export function droppedNotices(
   const note: Notice = {
     light: "green",
     leftover: "stays",
-    reason: `dropped from the inventory, but not stopped: ${dropped.join(", ")}; put an entry back to restore its host, or with status: retired to remove the daemon`,
+    reason: `dropped from the inventory, but not stopped: ${dropped.join(", ")}; put an entry back with a higher p2p_key_generation to restore its host, or with status: retired to remove the daemon`,
   };
   const signs = signsOfCut(dropped, last, voters);
   if (signs === undefined) return [note];

@@ -10,6 +10,7 @@ import { type HostPart } from "../../host/spec";
 import { type Member } from "../conditions/member";
 import { type Notice } from "../conditions/notice";
 import { type NextStep } from "../next/nextStep";
+import { type RevokedEntry } from "../state/certificates";
 import { type KnownAddresses } from "../state/nodes/routes";
 import { type FleetConfig } from "./fleetConfig";
 import { type GoalOptions } from "./goals";
@@ -43,6 +44,8 @@ export interface RunStart {
   readonly vanished?: readonly string[];
   /** Has the typing errors that would take a value from a running host. `partial` leaves it out. @default none */
   readonly typos?: ReadonlyMap<string, readonly Finding[]>;
+  /** These entries would get revoked certificates. `inventory` and `plan` are corrected for that. @default none */
+  readonly revoked?: ReadonlyMap<string, RevokedEntry>;
   /** This is true for `fleet diff`, whose results never reach a host. @default false */
   readonly onlyDeclares?: boolean;
 }

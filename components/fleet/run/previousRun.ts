@@ -4,6 +4,7 @@ import { type Machine } from "../../host/machine";
 import { isOlder } from "../../shared/version";
 import { type Outputs } from "../common/record";
 import { type Debt } from "../conditions/outcome";
+import { type CertificatesState } from "../state/certificates";
 import { type GuestsOutput } from "../state/guests";
 import { type IdentityState } from "../state/identity";
 import { lastDevices } from "../state/lastDevices";
@@ -35,6 +36,8 @@ export interface FleetState extends KnownNumbers {
   readonly voters?: readonly string[];
   /** This is undefined if the last run gave no certificates. */
   readonly identity?: IdentityState;
+  /** This is undefined until a version from 0.15.0 on has given certificates. */
+  readonly certificates?: CertificatesState;
 }
 
 export interface PreviousRun extends FleetState {
@@ -121,8 +124,8 @@ function lastVoterOutputs(stored: Partial<PlainOutputs>): VoterOutputs | undefin
 export const knownNumbers = (outputs: Outputs): FleetState => fleetState(readState(outputs));
 
 function fleetState(stored: Partial<PlainOutputs>): FleetState {
-  const { voters, identity, leader, standby, leftNumbers = [] } = stored;
+  const { voters, identity, certificates, leader, standby, leftNumbers = [] } = stored;
   const nodes = Object.entries(stored.p2pDiscovery?.nodes ?? {});
   const numbers = Object.fromEntries(nodes.map(([host, { number }]) => [host, number]));
-  return { numbers, voters, identity, leftNumbers, leader, standby };
+  return { numbers, voters, identity, certificates, leftNumbers, leader, standby };
 }

@@ -5,6 +5,7 @@
 
 import * as z from "zod";
 import { writtenBySchema } from "../../shared/version";
+import { certificatesState } from "./certificates";
 import { byName, number, type Stored, text, textOrNull, texts } from "./fields";
 import { guestsOutput } from "./guests";
 import { debt, discoveryNode, hostOutput, leftNumber } from "./hosts";
@@ -71,6 +72,11 @@ const OPTIONAL = {
   leader: output("The leader and its term. Only the stack with the voters has it.", leaderState),
   standby: output("The standby that a run has chosen.", standbyState, "expendable"),
   identity: output("The list of nodes and its serial number.", identityState),
+  certificates: output(
+    "The members' and the revoked certificates. Only the stack with the voters has it.",
+    certificatesState,
+    "packed",
+  ),
   tailnet: output("The fleet's auth keys, policy and devices.", tailnetState),
   tunnels: output("The fleet's objects at Cloudflare.", tunnelState),
   guests: output("Who may join as a guest, once the stack has admitted guests.", guestsOutput),

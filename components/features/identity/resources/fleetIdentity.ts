@@ -6,9 +6,12 @@ import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { type Notice, notice } from "../../../fleet/conditions/notice";
 import { fixThenUp, ALL_HOSTS } from "../../../fleet/conditions/step";
+import { certificatesAfter, keySourceOf } from "../../../fleet/membership/certificates";
+import { isApplied } from "../../../fleet/resources/applied";
 import { engineCommand } from "../../../fleet/resources/stackRun";
 import { wasDeployed } from "../../../fleet/run/dropped";
 import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { type PreviousRun } from "../../../fleet/run/previousRun";
 import { type Task } from "../../../fleet/run/task";
 import { type IdentityState } from "../../../fleet/state/identity";
 import { assignLeader } from "../../../fleet/state/leader";
@@ -57,10 +60,10 @@ export class FleetIdentity implements FeatureRun {
     const deployed = [...start.plan.hosts.values()].filter((host) => host.action === "deploy");
     const certify = start.onlyDeclares ? certificatePlaceholder : nodeCertificate;
     const certificates = new Map<string, Issued[]>();
-    for (const { name, number, connection, keyGeneration = 1 } of deployed) {
-      const node = { name, number, hostKey: connection.hostKey, generation: keyGeneration };
+    for (const host of deployed) {
+      const node = { name: host.name, number: host.number, ...keySourceOf(host) };
       const issued = trust.authorities.map((authority) => certify(authority, node));
-      certificates.set(name, await Promise.all(issued));
+      certificates.set(host.name, await Promise.all(issued));
     }
     return new FleetIdentity(start, trust, certificates, isHeld);
   }
@@ -162,10 +165,19 @@ export class FleetIdentity implements FeatureRun {
     return this.found;
   }
 
-  outputs(): Promise<{ identity?: IdentityState }> {
-    const { config, previous } = this.start;
+  outputs(): Promise<Pick<PreviousRun, "identity" | "certificates">> {
+    const { config, plan, previous, partial } = this.start;
+    if (config.fromVoters) return Promise.resolve({});
     const identity = this.isHeld() ? previous.identity : this.next;
-    return Promise.resolve(identity && !config.fromVoters ? { identity } : {});
+    // An uninstall revokes nothing, so that the same inventory can install the fleet again.
+    const certificates =
+      this.isHeld() || config.state === "absent"
+        ? previous.certificates
+        : certificatesAfter(previous.certificates, plan, partial.leftOut);
+    return Promise.resolve({
+      ...(identity && { identity }),
+      ...(certificates && { certificates }),
+    });
   }
 
   private serialOf(digest: string): number {
@@ -215,12 +227,4 @@ export class FleetIdentity implements FeatureRun {
       missed: present.filter((task) => !hasList(task)).map(({ name }) => name),
     };
   }
-}
-
-/** Returns whether the phase had nothing to do or has succeeded; in a preview, whether `up` would run it. */
-function isApplied(task: Task, phase: "prepare" | "secrets", { results }: RunEnd): boolean {
-  const work = task[phase]?.decision.kind;
-  if (work !== "needed") return work === "in-order";
-  const result = results.get(task.name)?.[phase];
-  return pulumi.runtime.isDryRun() || (result?.kind === "verdict" && result.verdict.ok);
 }

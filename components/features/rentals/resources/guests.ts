@@ -3,6 +3,7 @@
  * voter gets a certificate with which it issues theirs.
  */
 
+import { keySourceOf } from "../../../fleet/membership/certificates";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type GuestsOutput } from "../../../fleet/state/guests";
 import { sha256 } from "../../../host/digest";
@@ -66,9 +67,12 @@ async function issuersOf({ plan }: RunStart, authority: Authority): Promise<Map<
   for (const voter of plan.voters.declared) {
     const host = plan.hosts.get(voter);
     if (host?.action !== "deploy") continue;
-    const { name, number, connection, keyGeneration = 1 } = host;
-    const node = { name, number, hostKey: connection.hostKey, generation: keyGeneration };
-    const { fingerprint } = await nodeCertificate(authority, node);
+    const { name, number } = host;
+    const { fingerprint } = await nodeCertificate(authority, {
+      name,
+      number,
+      ...keySourceOf(host),
+    });
     issuers.set(name, await guestIssuer(authority, fingerprint));
   }
   return issuers;
