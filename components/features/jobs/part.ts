@@ -1,6 +1,7 @@
 /** The file from which a daemon gets its secret variables when it starts. */
 
-import { createHmac } from "node:crypto";
+import { type FleetId } from "../../../hosts/plan/fleetId";
+import { slowDigest } from "../../host/digest";
 import { EMPTY_PART } from "../../host/hostPart";
 import { secretEnvPath } from "../../host/names";
 import { type HostPart } from "../../host/spec";
@@ -9,9 +10,12 @@ import { type HostPart } from "../../host/spec";
 export function secretEnvPart(
   variables: Readonly<Record<string, string>>,
   owner: string,
+  fleetId?: FleetId,
 ): HostPart | undefined {
   if (Object.keys(variables).length === 0) return undefined;
   const content = JSON.stringify(variables);
-  const digest = createHmac("sha256", content).update("p2p secret env").digest("hex").slice(0, 32);
+  // The digest is stored in clear, and a person may have chosen the values. Another salt would restart the daemon,
+  // so it has nothing that can be rotated or renamed.
+  const digest = slowDigest(content, `p2p secret env ${fleetId ?? ""}`);
   return { ...EMPTY_PART, secrets: [{ path: secretEnvPath(digest), content, digest, owner }] };
 }

@@ -26,8 +26,9 @@ const PATTERN = /^[\w.*?-]+$/;
 export function readSecretEnv(text: string): SecretEnv {
   const root = parseJson(text);
   if (!isMapping(root)) {
-    const advice = `pulumi config set --secret --path ${KEY}.NAME`;
-    return { variables: [], mistakes: [`${KEY}: expected a mapping; set each one with ${advice}`] };
+    const advice = `pulumi config set --secret --path '${KEY}.HOSTS.NAME'`;
+    const mistake = `${KEY}: expected a mapping; set each one with ${advice}, where HOSTS names those that need it, such as lambda-*,h1`;
+    return { variables: [], mistakes: [mistake] };
   }
   const variables: SecretVariable[] = [];
   const mistakes: string[] = [];

@@ -8,11 +8,11 @@ import { hasExporter, hasFolder, hostsWithFolder } from "../../../hosts/plan/sel
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { chooseMonitors, unusableMonitors } from "../../fleet/common/monitors";
 import { warn } from "../../fleet/resources/previewLog";
-import { keyedSecret } from "../../fleet/resources/secretText";
+import { textOf } from "../../fleet/resources/secretText";
 import { type FleetConfig } from "../../fleet/run/fleetConfig";
 import { type Feature } from "../../fleet/run/hooks";
 import { isWatched } from "../../fleet/state/nodes/list";
-import { sha256 } from "../../host/digest";
+import { sha256, slowDigest } from "../../host/digest";
 import { joinParts } from "../../host/hostPart";
 import { tailnetFeature } from "../tailnet/feature";
 import { tunnelsFeature } from "../tunnels/feature";
@@ -45,7 +45,7 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
   for (const line of monitoringNotes(plan, monitors, reach)) warn(line);
   const names = monitors.map(({ name }) => name);
   const paired = names.length > 1;
-  const secrets = await withSecretConfig(
+  const secrets = withSecretConfig(
     { settings, paired, secrets: await secretsOf(config) },
     config.origin.isEncrypted("monitoring"),
   );
@@ -127,13 +127,13 @@ function exporterVariables(
 }
 
 /** Makes Alertmanager's configuration a secret file if it has a secret, since every user could read a plain file. */
-async function withSecretConfig(
+function withSecretConfig(
   options: Pick<MonitorOptions, "settings" | "paired" | "secrets">,
   isEncrypted: boolean,
-): Promise<MonitorOptions["secrets"]> {
+): MonitorOptions["secrets"] {
   const text = alertmanagerConfig(options);
   if (!hasLogin(text) && !isEncrypted) return options.secrets;
-  const config = await keyedSecret(pulumi.secret(text), "p2p monitoring configuration");
+  const config = { text, digest: slowDigest(text, "p2p monitoring configuration") };
   return { ...options.secrets, [SECRET_CONFIG]: config };
 }
 
@@ -147,7 +147,8 @@ async function secretsOf(config: FleetConfig) {
   };
   const found = Object.entries(all).map(async ([path, secret]) => {
     if (!secret) return [];
-    const { text, digest } = await keyedSecret(secret, `p2p monitoring ${path}`);
+    const text = await textOf(secret);
+    const digest = slowDigest(text, `p2p monitoring ${path}`);
     return [[path, { text: `${text.trim()}\n`, digest }] as const];
   });
   return Object.fromEntries((await Promise.all(found)).flat());

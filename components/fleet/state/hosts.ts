@@ -46,6 +46,9 @@ export const hostOutput = z.object({
   uninstalledAt: text
     .nullish()
     .describe("The SSH address at which a retired host was found clean. Added in 0.10.0."),
+  secretVariables: texts
+    .optional()
+    .describe("The names of those that it has got. Added in 0.15.0."),
   folder: folder.optional().describe("The install folder of a self-managed host."),
   tailnet,
 });
