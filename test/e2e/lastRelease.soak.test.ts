@@ -7,23 +7,14 @@ import { HOSTS, releasedFleet } from "./releasedFleet";
 import { hasReleased } from "./teamProject";
 import { wayBack } from "./wayBack";
 
-const RELEASE = { version: "0.13.0", commit: "279fb5e1" };
-/** That release's `fleet init` wrote these settings. */
-const OF_INIT = {
-  "p2p:ringrift": true,
-  "p2p:onboarding": "automatic",
-  "p2p:voterRestarts": "groups",
-  "p2p:busyWorkers": "drain",
-  "p2p:observer": true,
-  "p2p:daemonPaths": ["ai-service", "!ai-service/docs", "!ai-service/tests"],
-};
+const RELEASE = { version: "0.14.0", commit: "b4ce3f97" };
 
 const why = whyNoLab(machineFacts()) ?? (!hasReleased() && "needs the released commit");
 jest.setTimeout(1_800_000);
 
 describeUnless(why)(`a fleet of ${RELEASE.version}`, () => {
   const { sh, up, kept, packageIn, started } = releasedFleet(RELEASE.commit, {
-    ...OF_INIT,
+    "p2p:ringrift": true,
     "p2p:relay": "on",
   });
   const observe = async () => ({
