@@ -1,6 +1,7 @@
 import { requestOf } from "../../cli/shared/remote/statusRequest";
 import { factsRequest } from "../../components/host/compare";
 import { renderActivate, renderPrepare } from "../../components/host/render";
+import { WORK_NEEDS } from "../../components/ringrift/packages";
 import { planOf } from "../components/host/plans";
 
 describe("the probe of fleet status", () => {
@@ -12,6 +13,9 @@ describe("the probe of fleet status", () => {
     const whole = factsRequest(renderPrepare(host, options), renderActivate(host, options), null);
     const nothing = { files: [], imports: [], service: null, release: null, python: undefined };
     // Without the wanted variables, the agent looks for programs with those of the installed release.
-    expect(requestOf(host)).toEqual({ ...whole, ...nothing, daemonVariables: undefined });
+    const { needs, ...request } = requestOf(host);
+    expect(request).toEqual({ ...whole, ...nothing, daemonVariables: undefined });
+    // Status does not know where the loop should run, so the agent looks whether it does.
+    expect(needs).toEqual({ ...whole.python?.needs, loop: WORK_NEEDS.loop });
   });
 });
