@@ -55,6 +55,34 @@ it.each([
   expect(loadInventory(stack.inventoryText(), "").plan?.hosts.get("w1")?.action).toBe(action);
 });
 
+describe("an unknown word in p2p_managed", () => {
+  it("holds a host that has never been installed, and no other, until it is corrected", async () => {
+    stack.edit("w2", { p2p_managed: "never" });
+    await stack.up();
+    const { said } = await stack.up();
+    const healthy = { h1: "healthy", h2: "healthy", h3: "healthy", w1: "healthy" };
+    expect(stack.states()).toEqual({ ...healthy, w2: "held" });
+    expect(stack.hosts.host("w2").prepared).toBeFalsy();
+    expect(said).toMatch(/Next:.*Fix w2: .*\.yaml:\d+:\d+ hosts\.w2\.p2p_managed/);
+    stack.edit("w2", { p2p_managed: true });
+    expect([(await stack.up()).recap.light, stack.hosts.started]).toEqual(["green", ["w2"]]);
+  });
+
+  it("holds every new host that has it from one anchor", async () => {
+    const shared = { p2p_managed: "ansible" };
+    for (const name of ["w1", "w2"]) stack.edit(name, { "<<": shared });
+    expect(stack.inventoryText()).toMatch(/<<: \*/);
+    await stack.up();
+    expect(stack.states()).toMatchObject({ h1: "healthy", w1: "held", w2: "held" });
+  });
+
+  it("is only a warning for an installed host", async () => {
+    await stack.up();
+    stack.edit("w2", { p2p_managed: "never", p2p_env: { A: "1" } });
+    expect([(await stack.up()).recap.light, stack.hosts.started]).toEqual(["green", ["w2"]]);
+  });
+});
+
 describe("a name in a setting that matches no host", () => {
   const service = (hosts: unknown) => ({ services: { sync: { command: "sync-games", hosts } } });
 

@@ -6,7 +6,7 @@
 
 import { type Finding, formatPath, type Path } from "../../../hosts/finding";
 import { isMapping, type PlainMapping } from "../../../hosts/mapping";
-import { selfManagedHosts } from "../../../hosts/plan/selfManaged";
+import { hasFolder, selfManagedHosts } from "../../../hosts/plan/selfManaged";
 import { PRICE_KEY } from "../../../hosts/price";
 import { SCOPE_KEY } from "../../../hosts/providers";
 import { HOST_SCHEMA } from "../../../hosts/schema";
@@ -29,7 +29,7 @@ const KEY_MISTYPED = condition({
   light: "policy",
   scope: "host",
   prevails: true,
-  text: "A key that the host has had is now misspelt, or has an invalid value.",
+  text: "A key that the host has had is now misspelt or invalid, or a new host has an unknown `p2p_managed`.",
   remedy: "correct the line, or delete it",
   step: fixAsReasonSays,
 });
@@ -83,8 +83,22 @@ export function typosOfHosts(known: Known): Map<string, Finding[]> {
   );
 }
 
-export function holdForTypos(task: Task, { typos }: RunStart): Task {
-  return (typos?.get(task.name) ?? []).reduce(
+/**
+ * Returns the warning about a word such as `never` in `p2p_managed`, if the host has never been installed. It has
+ * nothing to lose, so it is only held, and the run stays complete for the others.
+ */
+function unknownManagement({ name, facts }: Task, known: Known): Finding[] {
+  const isInstalled = wasDeployed(known.previous.hosts[name]) || facts?.release.current;
+  if (isInstalled || known.config.state === "absent" || hasFolder(known.plan.hosts.get(name)))
+    return [];
+  const key = formatPath(["hosts", name, "p2p_managed"]);
+  return known.inventory.findings.filter(
+    ({ code, path }) => code === "value-ignored" && path === key,
+  );
+}
+
+export function holdForTypos(task: Task, start: RunStart): Task {
+  return [...(start.typos?.get(task.name) ?? []), ...unknownManagement(task, start)].reduce(
     (held, typo) => holdTask(held, hold(KEY_MISTYPED, findingLine(typo))),
     task,
   );
