@@ -102,7 +102,7 @@ const rules = {
   },
   "value-ignored": {
     severity: "warning",
-    rule: "Newer keys, such as `p2p_managed` and `p2p_env`, have values of the documented types. Any other value is ignored, because your inventory may have used these keys before p2p-fleet did.",
+    rule: "Newer keys, such as `p2p_managed` and `p2p_env`, have values of the documented types. Any other value is ignored, because your inventory may have used these keys before p2p-fleet did. A run holds a new host with such a `p2p_managed`.",
   },
   "price-unreadable": {
     severity: "warning",
@@ -257,7 +257,7 @@ const rules = {
   },
   "variable-converted": {
     severity: "error",
-    rule: "In those files, a variable's value has quotes if Pulumi would change its text, such as `0123` to `83`, or `9.0` to `9`.",
+    rule: "In those files, a variable's value or a command's word has quotes if Pulumi would change its text, such as `0123` to `83`, or `9.0` to `9`.",
   },
 } as const satisfies Record<string, Rule>;
 

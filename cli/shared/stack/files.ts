@@ -8,6 +8,7 @@ import {
   findProjectFile,
   isRecord,
   normalizeKey,
+  NamedFileError,
   parseYaml,
   readSettingsBlock,
   StackFileError,
@@ -192,7 +193,8 @@ function inStackFile<T>(stack: string, read: () => T): T {
     return read();
   } catch (error) {
     if (!(error instanceof StackFileError)) throw error;
-    throw new UsageError(`${fileName(stack)}: ${error.message}`);
+    const place = error instanceof NamedFileError ? "" : `${fileName(stack)}: `;
+    throw new UsageError(`${place}${error.message}`);
   }
 }
 

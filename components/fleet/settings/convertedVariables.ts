@@ -1,4 +1,4 @@
-/** Finds the variables in a file of Pulumi that would reach the hosts with another text than the file has. Pure. */
+/** Finds the variables and the words of commands in a file of Pulumi that would reach the hosts with another text than the file has. Pure. */
 
 import { type Document, visit } from "yaml";
 import { isRecord } from "../../shared/pulumiFiles/projectFile";
@@ -20,10 +20,11 @@ export interface ConvertedVariable {
   readonly hint: string;
 }
 
-/** The settings that hold variables. Pulumi.yaml wraps a setting in `value` or `default`. */
+/** The settings that hold variables, and those that hold commands. Pulumi.yaml wraps a setting in `value` or `default`. */
 const VARIABLE = /^p2p:(config:)?((?<secret>secretEnv)|env|services(\.[^.]+){1,2}\.env)\./;
+const WORD = /^p2p:(config:)?(services(\.[^.]+){1,2}\.command|rollout(\.\w+)?\.canaryCommand)\[/;
 
-/** Returns the variables whose text Pulumi changes, also those that come from an anchor. */
+/** Returns the variables and words whose text Pulumi changes, also those that come from an anchor. */
 export function convertedVariables(document: Document): ConvertedVariable[] {
   if (document.errors.length > 0) return [];
   const marked = document.clone();
@@ -35,8 +36,8 @@ export function convertedVariables(document: Document): ConvertedVariable[] {
     },
   });
   const { config } = Object(valuesOf(marked)) as { config?: unknown };
-  return convertedIn(config, []).flatMap(([path, { written, sent, offset }]) => {
-    const found = VARIABLE.exec(path);
+  return convertedIn(config, "").flatMap(([path, { written, sent, offset }]) => {
+    const found = VARIABLE.exec(path) ?? WORD.exec(path);
     if (!found) return [];
     const advice = found.groups?.["secret"]
       ? {
@@ -51,8 +52,11 @@ export function convertedVariables(document: Document): ConvertedVariable[] {
   });
 }
 
-function convertedIn(value: unknown, keys: readonly string[]): [string, Converted][] {
-  if (value instanceof Converted) return [[keys.join("."), value]];
+function convertedIn(value: unknown, path: string): [string, Converted][] {
+  if (value instanceof Converted) return [[path, value]];
+  if (Array.isArray(value)) return value.flatMap((item, at) => convertedIn(item, `${path}[${at}]`));
   if (!isRecord(value)) return [];
-  return Object.entries(value).flatMap(([key, inner]) => convertedIn(inner, [...keys, key]));
+  return Object.entries(value).flatMap(([key, inner]) =>
+    convertedIn(inner, path ? `${path}.${key}` : key),
+  );
 }

@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { type Document, isMap, isScalar, LineCounter } from "yaml";
 import { type Finding, escapeControls, severityOf } from "../../../hosts/finding";
+import { invisibleIn } from "../../../hosts/invisibleCharacters";
 import { pulumiDocument, valuesOf } from "../../shared/pulumiFiles/pulumiYaml";
 import { convertedVariables } from "./convertedVariables";
 import { SETTINGS } from "./schema";
@@ -39,14 +40,21 @@ export function settingsOutsideConfig(text: string, file: string): Finding[] {
 }
 
 function besideConfig(parsed: ParsedFile): Finding[] {
-  return findKeys(parsed, [], (key) =>
+  const outside = findKeys(parsed, [], (key) =>
     /^p2p(:|$)/.test(key)
       ? {
           message: "is outside config:, so it has no effect",
           hint: "move it below config:, indented by two spaces, or delete it",
         }
-      : undefined,
+      : disguised(key),
   );
+  return [...outside, ...findKeys(parsed, ["config"], disguised)];
+}
+
+/** A setting that is indented with no-break spaces is valid YAML, but has another name. */
+function disguised(key: string): Fault | undefined {
+  const cause = /^\W+p2p:/.test(key) ? invisibleIn(key) : undefined;
+  return cause && { message: `has no effect, because ${cause.message}`, hint: cause.hint ?? null };
 }
 
 /** Finds the settings without `p2p:`. Pulumi gives such a key to the project, as `pulumi config set limit` shows. */

@@ -2,12 +2,17 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { type YAMLError } from "yaml";
+import { invisibleCause } from "../../../hosts/invisibleCharacters";
 import { pulumiDocument, valuesOf } from "./pulumiYaml";
 
 /** A mistake in Pulumi.yaml or in a stack's settings file. */
 export class StackFileError extends Error {
   override readonly name = "StackFileError";
 }
+
+/** Its message begins with the file's name. */
+export class NamedFileError extends StackFileError {}
 
 export interface ProjectSettings {
   /** Folder of the files Pulumi.<stack>.yaml. */
@@ -102,9 +107,12 @@ export function parseYaml(file: string, text: string): Record<string, unknown> {
     if (isRecord(value)) return value;
     if (value === null) return {};
   } catch (error) {
-    throw new StackFileError(`${file}: ${(error as Error).message}`);
+    const { linePos, message } = error as YAMLError;
+    const cause = linePos && invisibleCause(text.split(/\r?\n/), linePos[0].line - 1);
+    if (cause?.line === undefined) throw new NamedFileError(`${file}: ${message}`);
+    throw new NamedFileError(`${file}:${cause.line + 1}: ${cause.message}; ${cause.hint}`);
   }
-  throw new StackFileError(`${file}: expected a map`);
+  throw new NamedFileError(`${file}: expected a map`);
 }
 
 export function isRecord(value: unknown): value is Record<string, unknown> {

@@ -1,6 +1,7 @@
 /** The expected values are what `pulumi config --json` of the CLI 3.280 prints for the same files. */
 
 import { convertedVariables } from "../../../components/fleet/settings/convertedVariables";
+import { settingsOutsideConfig } from "../../../components/fleet/settings/fileMistakes";
 import { parseYaml } from "../../../components/shared/pulumiFiles/projectFile";
 import { pulumiDocument } from "../../../components/shared/pulumiFiles/pulumiYaml";
 
@@ -44,6 +45,19 @@ it("refuses a file that is too large", () => {
   );
 });
 
+describe("a no-break space", () => {
+  it("is named as the cause of a syntax error, with its line", () =>
+    expect(() => parseYaml("file", "config:\n  p2p:a: 1\n  p2p:b:\u00a02\n  p2p:c: 3\n")).toThrow(
+      /^file:3: there is a no-break space here .*; replace it with an ordinary space$/,
+    ));
+
+  it.each(["\u00a0\u00a0", "  \u00a0"])("is named if it hides a setting behind %j", (indent) =>
+    expect(settingsOutsideConfig(`config:\n${indent}p2p:limit: h1\n`, "file")).toMatchObject([
+      { severity: "error", line: 2, message: expect.stringContaining("no-break space") as string },
+    ]),
+  );
+});
+
 describe("a variable whose text Pulumi changes", () => {
   const found = (text: string) => convertedVariables(pulumiDocument(`config:\n${text}`));
 
@@ -65,6 +79,15 @@ describe("a variable whose text Pulumi changes", () => {
     expect(found(text).map(({ path }) => path)).toEqual([
       "p2p:services.dash.env.ARCH",
       "p2p:env.value.DAY",
+    ]);
+  });
+
+  it("may be a word of a command", () => {
+    const text = `  p2p:services: {export: {command: [python, --rules, 3.10, 12, "1.0"], ports: [0x50]}}
+  p2p:rollout: {canaryCommand: [check, 0123]}`;
+    expect(found(text).map(({ path, message }) => `${path} ${message}`)).toEqual([
+      "p2p:services.export.command[2] has no quotes, so Pulumi turns 3.10 into 3.1",
+      "p2p:rollout.canaryCommand[1] has no quotes, so Pulumi turns 0123 into 83",
     ]);
   });
 
