@@ -187,6 +187,16 @@ describe("the jump host of an imported host", () => {
     expect(ignored.includes("the jump host of a (ansible_ssh_common_args)")).toBe(jump === null);
   });
 
+  it.each([
+    "ProxyJump gate#since spring, or so",
+    "ProxyJump gate # since spring",
+    "ProxyCommand ssh -W %h:%p gate # Mira's route",
+    "ProxyCommand=ssh gate nc %h %p\t#no forwarding there",
+    "ProxyCommand ssh -i a#b -W %h:%p gate",
+  ])("is read without the remark in %s", (line) =>
+    expect(importSshConfig(`Host gate\nHost a\n  ${line}\n`).hosts[1]?.ssh_jump).toBe("gate"),
+  );
+
   it("is reported when it cannot be imported", () => {
     const config = "Host a\n  ProxyJump b,c\nHost d\n  ProxyCommand ssh -W %h:%p hub\n";
     const { hosts, ignored } = importSshConfig(config);

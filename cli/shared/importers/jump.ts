@@ -1,7 +1,7 @@
 /** Reads the jump host from ProxyJump or ProxyCommand. Pure. */
 
 import { applyOption, type ImportedLogin, parseArguments, type SshOption } from "./sshOptions";
-import { shellWords } from "./words";
+import { commandWords } from "./words";
 
 export interface JumpHost {
   readonly host: string;
@@ -18,7 +18,9 @@ export function jumpOf(proxy: SshOption | undefined): JumpHost | null | undefine
   const [first = "none"] = proxy?.words ?? [];
   if (proxy === undefined || first.toLowerCase() === "none") return undefined;
   if (proxy.keyword === "proxycommand") return jumpOfCommand(proxy.text);
-  return first.includes(",") ? null : parseDestination(first);
+  // In ProxyJump alone, ssh takes a `#` within a word for the start of a comment.
+  const [hosts = ""] = first.split("#");
+  return hosts.includes(",") ? null : parseDestination(hosts);
 }
 
 /** Returns the value for `ssh_jump`. */
@@ -35,7 +37,7 @@ function parseDestination(text: string): JumpHost | null {
 
 /** `ssh -W %h:%p bastion` and `ssh bastion nc %h %p` name a jump host; any other command does not. */
 function jumpOfCommand(command: string): JumpHost | null {
-  const [program = "", ...args] = shellWords(command.replace(/^exec\s+/, "")) ?? [];
+  const [program = "", ...args] = commandWords(command.replace(/^exec\s+/, "")) ?? [];
   if (!/(^|\/)ssh$/.test(program)) return null;
   const { options, operands } = parseArguments(args);
   const [destination = "", ...remote] = operands;

@@ -23,6 +23,12 @@ export function shellWords(text: string): string[] | undefined {
   );
 }
 
+/** Splits a command as a shell does, for which only a word that starts with `#` begins a comment. */
+export function commandWords(text: string): string[] | undefined {
+  const comment = text.matchAll(SHELL_WORD).find(([word]) => word.startsWith("#"));
+  return shellWords(text.slice(0, comment?.index));
+}
+
 /** For `shlex`, a comment begins at any `#` outside quotes, even within a word. */
 export function withoutShellComment(line: string): string {
   return BEFORE_COMMENT.exec(line)?.[0] ?? line;
