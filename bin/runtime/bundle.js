@@ -106,6 +106,15 @@ function build(entry, external, folder) {
   for (const file of [outfile, inputsFile]) fs.renameSync(temporary(file), file);
 }
 
+function compiledBundle(name) {
+  if (fs.existsSync(compiled)) return path.join(compiled, `${name}.js`);
+  const message =
+    "p2p-fleet was installed from Git without its build script, as happens with ignore-scripts=true in an .npmrc. " +
+    "Run `rm -r node_modules/p2p-fleet && npm install --ignore-scripts=false`, or install a tarball of `npm pack`, which needs no script.";
+  // Pulumi and Node print the stack, whose frames would only hide the advice.
+  throw Object.assign(new Error(message), { stack: message });
+}
+
 /**
  * @param {string} entry path of the entry point, relative to the project
  * @param {string[]} external packages that stay outside, for a program of the tests or benchmarks
@@ -113,7 +122,7 @@ function build(entry, external, folder) {
  */
 function bundle(entry, external = ENTRY_POINTS[entry] ?? []) {
   const name = bundleName(entry);
-  if (isInstalled) return path.join(compiled, `${name}.js`);
+  if (isInstalled) return compiledBundle(name);
   // Bundles from `npm ci` are used by all users, also without write access.
   if (isInCheckout(home) && isFresh(home, name)) return path.join(home, `${name}.js`);
   const folder = cacheFolder("bundle");

@@ -1,6 +1,8 @@
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { until } from "../../../lab/fleet/until";
 
@@ -8,6 +10,19 @@ function livingChildren(parent: number | undefined): string[] {
   const rows = execFileSync("ps", ["-A", "-o", "ppid,stat,comm"], { encoding: "utf8" }).split("\n");
   return rows.filter((row) => new RegExp(`^ *${parent} +[^Z ]`).test(row));
 }
+
+it.each(["bin/fleet.js", "bin/program.js", "policy/index.js", "lab/bin/pulumi"])(
+  "%s says what to do in a package that was installed without its build",
+  (entry) => {
+    const folder = mkdtempSync(join(tmpdir(), "unbuilt-"));
+    for (const path of ["bin", entry])
+      cpSync(join(projectRoot(), path), join(folder, path), { recursive: true });
+    const { status, stderr } = spawnSync(process.execPath, [entry], { cwd: folder });
+    rmSync(folder, { recursive: true });
+    expect([status, String(stderr)]).toEqual([1, expect.stringContaining("ignore-scripts=true")]);
+    expect(String(stderr)).not.toMatch(/^ +at /m);
+  },
+);
 
 it("ends the bundler's process while the command goes on", async () => {
   const script = `process.stdout.write(require("./bin/runtime/bundle.js").bundle("components/host/digest.ts"));
