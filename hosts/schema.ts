@@ -233,7 +233,7 @@ export const HOST_SCHEMA = {
     type: "text",
     default: "unknown",
     description:
-      "The machine's account and region at AWS, or its project at Nebius. `fleet sync` records it ([rentals](../operate/rentals.md#regions-and-projects)). **New key.**",
+      "The machine's account and region at AWS, its project at Nebius, or a label for its account at Vast.ai, RunPod and Vultr. `fleet sync` records it ([rentals](../operate/rentals.md#regions-and-projects)). **New key.**",
   }),
 } as const satisfies Record<string, z.ZodType>;
 

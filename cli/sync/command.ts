@@ -56,7 +56,7 @@ function providerCommand(name: ProviderName): Command {
     .addOption(
       new Option(
         "--unlisted <what>",
-        "hosts that the list does not have: mark them as terminated, or keep them as they are (default: mark, if the list has others of the file and is known to cover their region, project or workspace; an incomplete list marks none)",
+        "hosts that the list does not have: mark them as terminated, or keep them as they are (default: mark, if the list has others of the file and is known to cover their account, region, project or workspace; an incomplete list marks none)",
       ).choices(["mark", "keep"]),
     )
     .option("--json", "print JSON (docs/reference/json.md)")

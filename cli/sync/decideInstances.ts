@@ -12,7 +12,7 @@ import { type InstanceList } from "../shared/providerLists/readList";
 import { matchInstances } from "./matchInstances";
 import { hasOtherPublicHost, isAt, movedTo, usesPublicAddress } from "./movedTo";
 import { type HostEntry } from "./newHosts";
-import { coversHost, scopeValues } from "./scope";
+import { coversHost, scopeValues, withAccountLabels } from "./scope";
 import { markHost, type MarkedStatus, type StatusValues, unmarkHost } from "./statusMark";
 
 export interface EntryUpdate {
@@ -40,7 +40,7 @@ export interface DecisionOptions {
   readonly today: string;
   /**
    * Says what to do with hosts whose machine is not listed. By default they are marked if the list contains other hosts
-   * of the file, and covers their region or project. Nothing is marked if the list has gaps.
+   * of the file, and covers their account, region or project. Nothing is marked if the list has gaps.
    */
   readonly unlisted: "mark" | "keep" | undefined;
   /** Whether new hosts are enabled. */
@@ -58,10 +58,11 @@ const STANDBY_HAS_GPU =
 export function decideInstances(
   provider: ProviderName,
   fleet: CheckedInventory,
-  list: InstanceList,
+  given: InstanceList,
   options: DecisionOptions,
 ): InstanceDecision {
   const { title, idKey } = PROVIDERS[provider];
+  const list = withScopes(provider, fleet, given);
   const { matched, missing, unknown, unclaimed } = matchInstances(provider, fleet, list.instances);
   const currency = currencyOfList(provider, [...matched.keys()], options.currency);
   const sync = { ...options, provider, currency };
@@ -94,6 +95,16 @@ export function decideInstances(
       ),
     ],
   };
+}
+
+function withScopes(
+  provider: ProviderName,
+  fleet: CheckedInventory,
+  list: InstanceList,
+): InstanceList {
+  if (PROVIDERS[provider].list.scope !== "account") return list;
+  const { matched } = matchInstances(provider, fleet, list.instances);
+  return { ...list, instances: withAccountLabels(list.instances, matched) };
 }
 
 interface Sync extends Omit<DecisionOptions, "currency"> {
@@ -142,7 +153,7 @@ function updateHost(
 function isGone(host: Host, list: InstanceList, hasOurs: boolean, sync: Sync): boolean {
   if (!list.isComplete) return false;
   if (sync.unlisted !== undefined) return sync.unlisted === "mark";
-  return hasOurs && (!PROVIDERS[sync.provider].list.scope || coversHost(list.instances, host));
+  return hasOurs && coversHost(list.instances, host);
 }
 
 function markGone(host: Host, { provider, today }: Sync): EntryUpdate {

@@ -110,9 +110,10 @@ function unlistedLine(
   const names = hostList(unlisted, SHOWN_HOSTS);
   if (!isComplete) return `not on these pages, and left unchanged: ${names}`;
   const { scope } = PROVIDERS[provider].list;
-  const advice = scope
-    ? `The list may not cover their ${scope}; if it does, --unlisted mark marks them`
-    : "If it is the list of their account, --unlisted mark marks them";
+  const advice =
+    scope !== "account"
+      ? `The list may not cover their ${scope}; if it does, --unlisted mark marks them`
+      : "If it is the list of their account, --unlisted mark marks them";
   return `not in the list, and left unchanged: ${names}. ${advice}`;
 }
 

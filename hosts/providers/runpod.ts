@@ -32,7 +32,7 @@ export const runpod = {
       next: ["pagination.nextCursor", "nextCursor"],
       hasMore: ["pagination.hasNextPage", "hasNextPage"],
     },
-    scope: null,
+    scope: "account",
     read(item) {
       const direct = at(item, "ssh", "direct");
       const isSsh = (port: unknown) => textAt(port, "privatePort") === "22";

@@ -66,8 +66,8 @@ export interface ListFormat {
   readonly paging: PagingKeys;
   /** Keys of the lists that an account has, if each kind of machine has its own. */
   readonly kinds?: readonly string[];
-  /** What one list covers, if that is less than an account. Unless `read` returns each machine's scope, no list is known to cover a missing host. */
-  readonly scope: "region" | "project" | "workspace" | null;
+  /** What one list covers. `fleet sync` labels accounts itself; any other scope is known only if `read` returns it. */
+  readonly scope: "account" | "region" | "project" | "workspace";
   readonly read: (item: unknown) => Instance;
 }
 

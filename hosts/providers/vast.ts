@@ -26,7 +26,7 @@ export const vast = {
     command: "vastai show instances --raw",
     itemsOf: (page) => itemsBelow(page, "instances"),
     paging: { next: ["next_token"], total: ["total_instances"] },
-    scope: null,
+    scope: "account",
     // A machine may be reached directly and through a gateway. The gateway's port is one higher if Jupyter has the first.
     read(item) {
       const isJupyter = textAt(item, "image_runtype").includes("jupyter");

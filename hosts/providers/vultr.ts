@@ -24,7 +24,7 @@ export const vultr = {
       itemsBelow(page, ...KINDS) ?? ((at(page, "meta") ?? at(page, "Meta")) ? [] : undefined),
     paging: { next: ["meta.links.next"], previous: ["meta.links.prev"], total: ["meta.total"] },
     kinds: KINDS,
-    scope: null,
+    scope: "account",
     // Three words describe a machine's state; the first one that is not normal counts. Bare metal has only one.
     read(item) {
       const words = ["status", "power_status", "server_status"].map((key) => textAt(item, key));

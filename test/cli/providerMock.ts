@@ -15,6 +15,9 @@ export function idOf(provider: ProviderName, n: number): string {
 }
 
 export const SCOPES: Partial<Record<ProviderName, string>> = {
+  vast: "ours",
+  runpod: "ours",
+  vultr: "ours",
   aws: `${ACCOUNT}/us-east-1`,
   nebius: "project-a",
 };

@@ -57,6 +57,7 @@ const FILE = `hosts:
     ssh_host: 203.0.113.7
     ssh_port: 4001
     vast_instance_id: 1
+    provider_scope: ours
     status: ready
 `;
 

@@ -56,7 +56,10 @@ describe("fleet sync and prices", () => {
   });
 
   it("changes only the price, and says so", () => {
-    const text = file("vast", "    vast_instance_id: 7\n    cost_per_hour: 0.30 # bid\n");
+    const text = file(
+      "vast",
+      "    vast_instance_id: 7\n    provider_scope: ours\n    cost_per_hour: 0.30 # bid\n",
+    );
     expect(sync("vast", text, [vast(0.3)]).changes).toEqual([]);
     expect(sync("vast", text, [vast(0.42)])).toMatchObject({
       text: text.replace("0.30", "0.42"),

@@ -38,6 +38,7 @@ hosts:
     ssh_host: 203.0.113.7
     ssh_port: 40001   # moves
     vast_instance_id: '4711001'
+    provider_scope: ours
     status: "ready"
     note: 'has the "big" disk'
     ringrift_path: /workspace/r/ai-service
@@ -45,6 +46,7 @@ hosts:
       ssh_host: 203.0.113.7
       ssh_port: 40002
       vast_instance_id: 4711002
+      provider_scope: ours
       ringrift_path: /workspace/r/ai-service
 
   # not ours to touch
@@ -210,6 +212,7 @@ describe("fleet sync with a provider's list", () => {
     ringrift_path: /workspace/r/ai-service
     status: ready
     p2p_enabled: ${enabled}
+    provider_scope: ours
 `;
     const extended = sync(FILE, all).text ?? "";
     expect(extended).toBe(FILE.replace("# the end", `${entry(false)}# the end`));
@@ -235,17 +238,19 @@ describe("fleet sync with a provider's list", () => {
       ),
     );
     const host = { ssh_host: "203.0.113.7", ssh_port: 40001, vast_instance_id: "4711001" };
+    const provider_scope = "account-4711001";
     const json = JSON.stringify({ hosts: { "vast-a": host } });
     const after = sync(json, [...moved, running(4711002, 40002)]).text ?? "";
     expect(JSON.parse(after)).toEqual({
       hosts: {
-        "vast-a": { ...host, ssh_host: "203.0.113.9", ssh_port: 40009 },
+        "vast-a": { ...host, ssh_host: "203.0.113.9", ssh_port: 40009, provider_scope },
         "vast-4711002": {
           ssh_host: "203.0.113.7",
           ssh_port: 40002,
           vast_instance_id: 4711002,
           status: "ready",
           p2p_enabled: false,
+          provider_scope,
         },
       },
     });
