@@ -67,6 +67,11 @@ describe("a mistake in a setting that the command does not need", () => {
   });
 });
 
+it("names a no-break space in the stack's file, and the file once", async () => {
+  configure("  p2p:limit: hub\n  p2p:probe:\u00a0true\n  team:owner: us\n");
+  expect((await here("check")).stderr).toMatch(/^fleet: Pulumi.prod.yaml:3: there is a no-break/m);
+});
+
 describe("a mistake in a setting that it needs", () => {
   it.each([
     ["check", "p2p:copies: {models: 7}"],
