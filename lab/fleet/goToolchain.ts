@@ -6,7 +6,7 @@ import { type Progress } from "./progress";
 import { isAtLeast } from "./version";
 
 /** The version of Go that the lab's modules need. */
-const NEEDED = [1, 27];
+const NEEDED = [1, 27, 4];
 /** This one is fetched for a machine that has no such Go. */
 export const FETCHED = "1.27.5";
 

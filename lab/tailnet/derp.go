@@ -65,7 +65,7 @@ func serveDERP(derpAddr, stunAddr string, errs chan<- error) (*tailcfg.DERPMap, 
 		CertName: fmt.Sprintf("sha256-raw:%x", sha256.Sum256(certificate.Certificate[0])),
 	}
 	region := &tailcfg.DERPRegion{RegionID: derpRegion, RegionCode: "lab", RegionName: "Lab", Nodes: []*tailcfg.DERPNode{node}}
-	return &tailcfg.DERPMap{OmitDefaultRegions: true, Regions: map[int]*tailcfg.DERPRegion{derpRegion: region}}, nil
+	return &tailcfg.DERPMap{OmitDefaultRegions: true, Regions: map[tailcfg.DERPRegionID]*tailcfg.DERPRegion{derpRegion: region}}, nil
 }
 
 func selfSigned(host string) (tls.Certificate, error) {

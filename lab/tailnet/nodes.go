@@ -24,7 +24,7 @@ type node struct {
 	addrs     []netip.Addr
 	info      *tailcfg.Hostinfo
 	endpoints []netip.AddrPort
-	homeDERP  int
+	homeDERP  tailcfg.DERPRegionID
 	cap       tailcfg.CapabilityVersion
 	name      string // MagicDNS label
 	// given keeps the name when the device's own changes.

@@ -10,7 +10,7 @@ import { runChecked } from "../../lab/fleet/run";
 import { compilerFlags } from "../lab/goFlags";
 
 const ACTIONLINT = "1.7.12";
-const ZIZMOR = "1.33.1";
+const ZIZMOR = "1.34.0";
 
 const LINTERS = {
   actionlint: {

@@ -90,7 +90,7 @@ onLab(`a tailnet with joined hosts`, () => {
 
   it("names the missing checksum of a host's machine type before anything starts", async () => {
     const usual = stack.settings;
-    stack.settings = { ...usual, version: "1.102.9", sha256: { aarch64: "0".repeat(64) } };
+    stack.settings = { ...usual, version: "1.106.9", sha256: { aarch64: "0".repeat(64) } };
     const preview = both(await stack.pulumi("preview"));
     stack.settings = usual;
     expect(preview).toMatch(

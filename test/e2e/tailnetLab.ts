@@ -226,7 +226,7 @@ export class TailnetLab {
     await this.fleet.lab.ssh(host, "cat > /root/ts.key", { input: key });
     await this.fleet.on(
       host,
-      `set -e; cd /root; curl -sf http://10.77.0.1:8080/mirror/stable/tailscale_1.102.2_amd64.tgz | tar xz --strip-components=1
+      `set -e; cd /root; curl -sf http://10.77.0.1:8080/mirror/stable/tailscale_1.106.7_amd64.tgz | tar xz --strip-components=1
 (setsid ./tailscaled --state=/root/ts.state --statedir=/root/ts >/dev/null 2>&1 </dev/null &) ; for i in $(seq 900); do [ -S /run/tailscale/tailscaled.sock ] && break; sleep 0.2; done
 ./tailscale up --auth-key=file:/root/ts.key --login-server=${url} --hostname=${host} --timeout=240s; rm /root/ts.key`,
     );

@@ -182,8 +182,8 @@ describeUnless(obstacle)("the life of a tailnet on a lab", () => {
     const runs = (host: string) => fleet.on(host, "readlink -f /opt/ringrift-p2p/bin/tailscaled");
     it("updates its tailscaled over its own address, in two runs without a TUN device", async () => {
       const { nodes } = await tailnet.standing(HOSTS);
-      await another("1.102.9", async (into) => {
-        const archive = fleet.lab.directory.file("mirror/stable/tailscale_1.102.2_amd64.tgz");
+      await another("1.106.9", async (into) => {
+        const archive = fleet.lab.directory.file("mirror/stable/tailscale_1.106.7_amd64.tgz");
         await runChecked("tar", ["tar", "xzf", archive, "--strip-components=1", "-C", into]);
       });
       // With userspace networking this ends the session, so the verdict is lost (docs/network/tailnet.md).
@@ -193,7 +193,7 @@ describeUnless(obstacle)("the life of a tailnet on a lab", () => {
       expect(both(printed)).toMatch(/c1.*error: prepare: the command did not finish/);
       // A new connection through the new tailscaled has stopped the timer.
       expect(both(printed)).not.toContain("the host reverts");
-      for (const host of HOSTS) expect(await runs(host)).toContain("tailscaled-1.102.9");
+      for (const host of HOSTS) expect(await runs(host)).toContain("tailscaled-1.106.9");
       await fleet.mustUp();
       await nothingToDo();
       fleet.configure("p2p:mirror", usualMirror());

@@ -7,7 +7,7 @@ import { HostlessStack } from "./hostlessStack";
 export const tailnetConfig = ({ url }: TailnetLoopback, settings: object) => ({
   "tailscale:baseUrl": url,
   "tailscale:apiKey": API_KEY,
-  "p2p:tailnet": { version: "1.102.2", sha256: { x86_64: "0".repeat(64) }, ...settings },
+  "p2p:tailnet": { version: "1.106.7", sha256: { x86_64: "0".repeat(64) }, ...settings },
 });
 
 export class TailnetStack extends HostlessStack {

@@ -139,7 +139,8 @@ onLab("the workflow on a lab", () => {
 
   it("with pnpm, deploys when it is started by hand", async () => {
     edit(INVENTORY, ["hosts", "h4", "p2p_enabled"], false);
-    await sh("rm package-lock.json && npx --yes pnpm@10.34.10 install --lockfile-only");
+    await sh("echo 'strictDepBuilds: false' > pnpm-workspace.yaml");
+    await sh("rm package-lock.json && npx --yes pnpm@12.31.0 install --lockfile-only");
     await commit();
     await succeed({ name: "workflow_dispatch" }, ["preview", "up"]);
     expect(await service()).toBe("active");

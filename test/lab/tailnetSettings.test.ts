@@ -4,9 +4,9 @@ import { labTailscaleVersion, tailscaleVersion } from "../../lab/fleet/tailnetCa
 
 describe("isNewEnough", () => {
   it.each([
-    ["go version go1.27.0 linux/amd64", true],
+    ["go version go1.27.0 linux/amd64", false],
     ["go version go1.27.5 linux/amd64", true],
-    ["go version go1.27 linux/amd64", true],
+    ["go version go1.27 linux/amd64", false],
     ["go version go2.0.1 linux/amd64", true],
     ["go version go1.26.8 linux/amd64", false],
     ["go version go1.26 linux/amd64", false],
@@ -28,7 +28,7 @@ describe("tailscaleVersion", () => {
   });
 
   it("is that of the lab's own module", () => {
-    expect(labTailscaleVersion()).toBe("1.102.2");
+    expect(labTailscaleVersion()).toBe("1.106.7");
   });
 });
 
@@ -37,7 +37,7 @@ describe("stackConfig with services", () => {
     const project = "config:\n  p2p:tailnet:\n    version: 1.0.0 # ours\n    keyMinutes: 5\n";
     const services = {
       "tailscale:baseUrl": "http://10.77.0.1:8081",
-      "p2p:tailnet": { version: "1.102.2", loginServer: "http://10.77.0.1:8081" },
+      "p2p:tailnet": { version: "1.106.7", loginServer: "http://10.77.0.1:8081" },
     };
     expect(stackConfig(project, "/run/x.yaml", services)).toBe(
       `config:

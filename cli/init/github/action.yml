@@ -13,18 +13,18 @@ inputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+    - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
       with:
         node-version: 26
-    - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
+    - uses: pulumi/actions@0ce33695f880624d4f27bd6db25e680c7df4d551 # v7.2.0
     - if: inputs.tailscale-client-id != ''
-      uses: tailscale/github-action@780049a30b6ff5c378a9e7b389d15ece7a204888 # v4.1.3
+      uses: tailscale/github-action@064b10558093f38325e838ddea35486bdc6b1d5c # v4.4.0
       with:
         oauth-client-id: ${{ inputs.tailscale-client-id }}
         audience: ${{ inputs.tailscale-audience }}
         tags: tag:ci
     - if: hashFiles('pnpm-lock.yaml') != ''
-      run: npm install --global pnpm@10.34.10 && pnpm install --frozen-lockfile # zizmor: ignore[adhoc-packages] pnpm is what reads the lock file
+      run: npm install --global pnpm@12.31.0 && pnpm install --frozen-lockfile # zizmor: ignore[adhoc-packages] pnpm is what reads the lock file
       shell: bash
     - if: hashFiles('pnpm-lock.yaml') == ''
       run: npm ci

@@ -36,11 +36,11 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 2 # the base of the pull request, with which the check compares
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+      - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
         with:
           node-version: 26
       - if: hashFiles('pnpm-lock.yaml') != ''
-        run: npm install --global pnpm@10.34.10 && pnpm install --frozen-lockfile # zizmor: ignore[adhoc-packages] pnpm is what reads the lock file
+        run: npm install --global pnpm@12.31.0 && pnpm install --frozen-lockfile # zizmor: ignore[adhoc-packages] pnpm is what reads the lock file
       - if: hashFiles('pnpm-lock.yaml') == ''
         run: npm ci
       - run: npx fleet ci check --stack STACK_NAME

@@ -23,7 +23,7 @@ export async function startApis(hosts?: SimulatedHosts): Promise<Record<string, 
   return {
     "tailscale:baseUrl": await listen(tailscaleServer(hosts)),
     "tailscale:apiKey": API_TOKEN,
-    "p2p:tailnet": { version: "1.102.2", sha256: SHA256 },
+    "p2p:tailnet": { version: "1.106.7", sha256: SHA256 },
     "cloudflare:baseUrl": `${cloudflare}/client/v4`,
     "cloudflare:apiToken": API_TOKEN,
     "p2p:cloudflare": {

@@ -24,7 +24,7 @@ it("fetches Go from its makers for a machine that has none", async () => {
   expect(stdout).toContain(`go version go${FETCHED} linux/`);
 });
 
-describeUnless(go === null && "there is no Go 1.27 or newer")(title, () => {
+describeUnless(go === null && "there is no Go 1.27.4 or newer")(title, () => {
   // With the same options as lab/scripts/lab-tailnet.sh, to reuse its build cache.
   const script = readFileSync(join(projectRoot(), "lab", "scripts", "lab-tailnet.sh"), "utf8");
   const omitted = /^omit="([^"]+)"/m.exec(script)?.[1]?.split(/\s+/) ?? [];

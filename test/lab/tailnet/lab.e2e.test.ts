@@ -119,7 +119,7 @@ code=$?; rm /run/ts.key; exit $code`;
       Object.keys(TAGS).map(async (host) => {
         await on(
           host,
-          `curl -sf ${MIRROR}/stable/tailscale_1.102.2_$(dpkg --print-architecture).tgz > /opt/ts.tgz
+          `curl -sf ${MIRROR}/stable/tailscale_1.106.7_$(dpkg --print-architecture).tgz > /opt/ts.tgz
 tar xzf /opt/ts.tgz -C /opt --strip-components=1`,
         );
         // With a TUN device, packets arrive at the tailnet address; without one, at the loopback address.

@@ -119,7 +119,7 @@ describeUnless(obstacle)("the start script of a rented container", () => {
 
   it("is within Vast.ai's limit, and one shell word as a start command of RunPod", () => {
     const options = {
-      version: "1.102.2",
+      version: "1.106.7",
       mirror: null,
       loginServer: null,
       sha256: { x86_64: "a".repeat(64), aarch64: "b".repeat(64) },

@@ -71,7 +71,7 @@ export type WorkAlerts = z.output<typeof workAlerts>;
 
 export const monitoring = feature({
   // The first release with long support that reads changed rules by itself.
-  prometheus: archive("3.13.7", "3.5.0").meta({
+  prometheus: archive("3.17.0", "3.5.0").meta({
     description:
       "`{version, sha256: {x86_64, aarch64}}` of Prometheus, 3.5.0 or newer. Monitors download it from the vendor, or from your mirror if `p2p:mirror` is set.",
   }),

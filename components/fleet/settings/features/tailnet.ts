@@ -18,7 +18,7 @@ import {
 const keyClass = mapping({ days: count(90, 90), ephemeral: flag(false) });
 
 export const tailnet = feature({
-  version: text(/^\d+\.\d+\.\d+$/, "a version such as 1.102.2").meta({
+  version: text(/^\d+\.\d+\.\d+$/, "a version such as 1.106.7").meta({
     description: "Version of tailscale and tailscaled.",
   }),
   sha256: checksums.meta({

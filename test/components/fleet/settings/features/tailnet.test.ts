@@ -89,7 +89,7 @@ describe("readTailnet", () => {
       authkey: "x",
     });
     expect(mistakes).toEqual([
-      'tailnet.version: expected a version such as 1.102.2, got "latest"',
+      'tailnet.version: expected a version such as 1.106.7, got "latest"',
       'tailnet.sha256.x86_64: expected 64 hexadecimal digits, got "abc"',
       'tailnet.loginServer: expected a URL without a path or a login, got "ftp://x"',
       "tailnet.keyMinutes: expected an integer from 1 to 1440, got 0",
