@@ -5,12 +5,14 @@
 # The voters confirm which host leads. Choose an odd number of stable machines that you trust.
 p2p_voters: [hub-1, hub-2, hub-3]
 
+# Every host takes these two keys over with `<<: *daemon`.
+x-daemon: &daemon
+  p2p_enabled: true # without it, runs skip the host
+  ringrift_path: ~/ringrift/ai-service # the folder of the daemon's code
+
 hosts:
   hub-1:
-    # The other hosts take these two keys over with `<<: *daemon`.
-    <<: &daemon
-      p2p_enabled: true # without it, runs skip the host
-      ringrift_path: ~/ringrift/ai-service # the folder of the daemon's code
+    <<: *daemon
     ssh_host: 203.0.113.11 # runs log in as root, unless you set ssh_user
     provider: hetzner
     role: coordinator # this host leads

@@ -177,7 +177,9 @@ export class Reader {
     const alias = `the alias ${quote(`*${name}`)}`;
     if (this.anchors.has(name)) this.report("yaml-syntax", offset, `${alias} refers to itself`);
     else {
-      const hint = 'put a text that begins with "*" in quotes';
+      const hint = isAnchorName(name)
+        ? `if you have deleted the entry that had &${name}, put that block above hosts, as "x-${name}: &${name}"; a text that begins with "*" needs quotes`
+        : 'put a text that begins with "*" in quotes';
       this.report("yaml-syntax", offset, `${alias} has no anchor before it`, hint);
     }
     return null;

@@ -52,8 +52,10 @@ export function unknownKeyReports(
   known: ReadonlySet<string>,
   findNear: FindNear,
 ): Report[] {
+  // Such a top-level key holds what several hosts share through an anchor.
+  const isTemplate = (key: string): boolean => path.length === 0 && key.startsWith("x-");
   return Object.keys(body)
-    .filter((key) => !known.has(key))
+    .filter((key) => !known.has(key) && !isTemplate(key))
     .map((key) => reportOf([...path, key], findNear(key)));
 }
 

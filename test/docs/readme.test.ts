@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { loadInventory } from "../../hosts/inventory";
 import { fleet } from "../cli/inProcess";
 import { PARTS, pathsOf, read } from "./pages";
 
@@ -21,6 +22,17 @@ describe("the README", () => {
     } finally {
       rmSync(folder, { recursive: true });
     }
+  });
+
+  it.each([
+    ["README.md", /^```yaml\n([\s\S]*?)^```$/m.exec(readme)?.[1] ?? ""],
+    ["the example", read("examples/distributed_hosts.yaml")],
+  ])("lets the leader's entry be deleted from the inventory of %s", (_, text) => {
+    const rest = text.replace(/^ {2}hub-1:.*\n( {4}.*\n)*/m, "");
+    const { plan, findings } = loadInventory(rest, "distributed_hosts.yaml");
+    expect(plan?.hosts.has("hub-1")).toBe(false);
+    expect(plan?.hosts.get("hub-2")?.action).toBe("deploy");
+    expect(findings.map(({ code }) => code)).not.toContain("unknown-key");
   });
 
   it("leads to the peers in at most nine commands", () => {

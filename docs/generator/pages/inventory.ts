@@ -30,7 +30,7 @@ export function inventoryPage(): string {
 \`distributed_hosts.yaml\` lists every host of the fleet. Start from [the example](../../examples/distributed_hosts.yaml).
 \`fleet check\` prints [all mistakes](findings.md), and \`fleet plan\` shows which hosts would be deployed. Editors can complete the keys from [the JSON Schema](inventory.schema.json).
 
-The daemon reads the same file, as YAML 1.1, so you can use anchors and merge keys (\`<<\`). Keys marked **New key.** are optional, and only p2p-fleet reads them.
+The daemon reads the same file, as YAML 1.1, so you can use anchors and merge keys (\`<<\`). Put a shared block under a top-level key that begins with \`x-\`, so that any host's entry can be deleted. Keys marked **New key.** are optional, and only p2p-fleet reads them.
 A _coordinator_ is a host that may lead. A host is in _relay mode_ if others cannot connect to it, and reach it through [a relay](../network/relay.md).
 
 ## What needs quotes

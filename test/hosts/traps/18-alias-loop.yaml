@@ -5,7 +5,7 @@
 #     the alias "*a" refers to itself
 #   error yaml-syntax a[1] 35:12
 #     the alias "*nothing" has no anchor before it
-#     hint: put a text that begins with "*" in quotes
+#     hint: if you have deleted the entry that had &nothing, put that block above hosts, as "x-nothing: &nothing"; a text that begins with "*" needs quotes
 # plan: none
 
 p2p_voters: [hub-a, hub-b, hub-c]
