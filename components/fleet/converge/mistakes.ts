@@ -1,5 +1,6 @@
 /** Finds, before any feature begins, the edits since the last `up` that would take something from running hosts by mistake. */
 
+import * as pulumi from "@pulumi/pulumi";
 import { type Facts } from "../../host/facts";
 import { typosOfFleet, typosOfHosts } from "../membership/typos";
 import { findVanished } from "../membership/vanished";
@@ -22,7 +23,10 @@ export async function findMistakes(
   const typos = typosOfHosts(start);
   const ofFleet = typosOfFleet(start, inputsOf(start.inventory, start.config).settings, typos);
   if (ofFleet.length > 0) throw new ConfigError([...ofFleet, "Nothing was changed."].join("\n"));
-  const vanished = await findVanished(start, (names) => askDaemons(names, start));
+  const vanished = await findVanished(start, {
+    ask: (names) => askDaemons(names, start),
+    isPreview: pulumi.runtime.isDryRun(),
+  });
   return { typos, vanished, spared: [...typos.keys(), ...vanished] };
 }
 

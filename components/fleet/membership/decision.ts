@@ -1,18 +1,18 @@
 /** Decides what a run does about the voters: apply the inventory in a safe order, or hold it. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
+import { successorOf } from "../voters/successor";
 import { isSameList, leaderList } from "./lease";
-import { describeAdvice, describeLoss } from "./messages";
+import { formerName } from "./machines";
+import { describeAdvice, describeLoss, describeRename, type VoterRemedy } from "./messages";
 import { type Seen } from "./running";
 import { safeSteps } from "./safeSteps";
 import { planVoterChange, type Running, type SafeChange, type WantedVoters } from "./voterChange";
 
-export interface HeldChange {
+export interface HeldChange extends VoterRemedy {
   readonly kind: "held";
   /** How the majority would be lost. */
   readonly loss: string;
-  /** What to do instead, a line each. */
-  readonly advice: readonly string[];
 }
 
 export type VoterDecision = SafeChange | HeldChange;
@@ -40,10 +40,15 @@ export function decideVoters(
     return { kind: "safe", steps: new Map(), waiting: [], after: running };
   const change = planVoterChange(running, wanted);
   if (change.kind === "safe") return change;
-  return { kind: "held", loss: describeLoss(change), advice: advise(running, wanted, seen) };
+  const [renamed] =
+    [...seen].find(([name, facts]) => formerName(name, facts, plan) === running.leader) ?? [];
+  const remedy = renamed
+    ? describeRename(running.leader, renamed, successorOf(plan.hosts, seen)?.name)
+    : advise(running, wanted, seen);
+  return { kind: "held", loss: describeLoss(change), ...remedy };
 }
 
-function advise(running: Running, wanted: WantedVoters, seen: Seen): string[] {
+function advise(running: Running, wanted: WantedVoters, seen: Seen): VoterRemedy {
   const old = leaderList(running);
   const alive = old.filter((name) => running.lists.has(name));
   const missing = alive.filter((name) => !wanted.deployed.has(name));

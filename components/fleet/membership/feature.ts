@@ -212,7 +212,10 @@ class Membership implements FeatureRun {
     }
     if (decision?.kind === "held")
       return this.isHeld
-        ? [notice(VOTERS_UNSAFE, `${HELD}: ${decision.loss}`), ...decision.advice.map(note)]
+        ? [
+            { ...notice(VOTERS_UNSAFE, `${HELD}: ${decision.loss}`), step: decision.step },
+            ...decision.advice.map(note),
+          ]
         : [note(`allowed by p2p:allowQuorumLoss: ${decision.loss}`)];
     if (votersStillInUse)
       return [

@@ -2,7 +2,9 @@
 
 import { yamlScalar } from "../../../hosts/yamlText";
 import { condition } from "../conditions/catalogue";
-import { fixThenUp, ALL_HOSTS, change } from "../conditions/step";
+import { byHand, fixThenUp, ALL_HOSTS, change } from "../conditions/step";
+import { commandLine } from "../next/commandLine";
+import { type NextStep } from "../next/nextStep";
 import { neededFor } from "./lease";
 import { type UnsafeChange } from "./voterChange";
 
@@ -61,22 +63,60 @@ export interface VoterAdvice {
   readonly isListChanged: boolean;
 }
 
-/** Returns the advice as one note for each line, so that a step is not wrapped in the middle. */
-export function describeAdvice({ steps, missing, down, isListChanged }: VoterAdvice): string[] {
+export interface VoterRemedy {
+  /** What to do instead. Each line is a note of its own, so that a step is not wrapped in the middle. */
+  readonly advice: readonly string[];
+  /** @default the step of `VOTERS_UNSAFE`, which needs lists of voters in `advice` */
+  readonly step?: NextStep;
+}
+
+const first = (advice: string): NextStep => ({ ...fixThenUp(advice, ALL_HOSTS), urgency: "host" });
+
+export function describeAdvice({ steps, missing, down, isListChanged }: VoterAdvice): VoterRemedy {
   const restore = `voters that still run, but are not deployed by this file: ${missing.join(", ")}; restore their entries (status: ready), and remove a host only after it has left p2p_voters`;
-  const first = missing.length === 0 ? [] : [restore];
-  if (!isListChanged && missing.length > 0) return [...first, OVERRIDE];
+  const before = missing.length === 0 ? [] : [restore];
+  if (!isListChanged && missing.length > 0)
+    return {
+      advice: [...before, OVERRIDE],
+      step: first(`Restore the entries of ${missing.join(", ")}, with status: ready`),
+    };
   if (steps === undefined) {
     const hint =
       down.length > 0
         ? `these voters cannot vote: ${down.join(", ")}`
         : "the leader has to be a voter, before and after it moves";
-    return [...first, `there are no safe steps to these voters; ${hint}`, OVERRIDE];
+    return {
+      advice: [...before, `there are no safe steps to these voters; ${hint}`, OVERRIDE],
+      step: first(
+        "Undo the edit of p2p_voters, or choose voters that can vote, with the leader among them",
+      ),
+    };
   }
-  return [
-    ...first,
-    "change the voters in these steps, each with an up of its own and without p2p:limit:",
-    ...steps.map((voters, index) => `${index + 1}. ${votersLine(voters)}`),
-    OVERRIDE,
-  ];
+  return {
+    advice: [
+      ...before,
+      "change the voters in these steps, each with an up of its own and without p2p:limit:",
+      ...steps.map((voters, index) => `${index + 1}. ${votersLine(voters)}`),
+      OVERRIDE,
+    ],
+  };
+}
+
+/** The other voters grant the lease only to a name that they know, so a leader has to move before it is renamed. */
+export function describeRename(old: string, wanted: string, successor = "NAME"): VoterRemedy {
+  const move = commandLine({}, "leader", successor, "--write");
+  const undo = `give ${wanted} its name ${old} back, also in p2p_voters`;
+  return {
+    advice: [
+      `${old} cannot be renamed while it leads; rename it in these steps:`,
+      `1. ${undo}`,
+      `2. move the leader with ${move}, and run up`,
+      `3. rename ${old} to ${wanted}, and run up; it can then lead again`,
+    ],
+    step: byHand(
+      `To rename the leader, first ${undo}. Then go on with the steps in the notes above`,
+      undefined,
+      "host",
+    ),
+  };
 }

@@ -6,6 +6,7 @@
  * Rules: docs/operate/hosts.md#pausing-or-removing-a-host
  */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { findingsOfMisplaced } from "../../../hosts/misplacedHosts";
 import { type Facts } from "../../host/facts";
 import { hostList } from "../../shared/hostList";
@@ -41,11 +42,17 @@ const HOSTS_VANISHED = condition({
 });
 
 const SHOWN_HOSTS = 12;
+const LONGEST_WAIT_SECONDS = 60;
 
-type Ask = (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>;
+interface Witnesses {
+  /** Probes these hosts. With `p2p:probe: off`, none answers. */
+  readonly ask: (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>;
+  readonly isPreview: boolean;
+}
 
 /** Returns the hosts that are spared. It asks hosts only if the file looks cut short. */
-export async function findVanished(start: RunStart, ask: Ask): Promise<string[]> {
+export async function findVanished(start: RunStart, witnesses: Witnesses): Promise<string[]> {
+  const { ask } = witnesses;
   const { config, inventory, plan, previous } = start;
   if (config.state === "absent" || isSet(ALLOW_CUT_OFF)) return [];
   const missing = droppedHosts(plan, previous.hosts);
@@ -66,15 +73,41 @@ export async function findVanished(start: RunStart, ask: Ask): Promise<string[]>
     voters.includes(name) || !wasDeployed(previous.hosts[name]);
   const first = await ask(hosts.filter(isAskedFirst));
   const renamed = [...first].map(([name, facts]) => formerName(name, facts, plan));
-  const suspects = suspectsAmong(missing.filter((name) => !renamed.includes(name)));
+  const ofVoters = new Map([...first].filter(([name]) => voters.includes(name)));
+  const unrenamed = suspectsAmong(missing.filter((name) => !renamed.includes(name)));
+  const lost = await lostLeader(start, unrenamed, ofVoters, witnesses);
+  const suspects = unrenamed.filter((name) => name !== lost || isMisplaced(name));
   if (suspects.length === 0) return [];
 
-  const ofVoters = new Map([...first].filter(([name]) => voters.includes(name)));
   const heard =
     heardBy(ofVoters, suspects) ??
     heardBy(await ask(hosts.filter((name) => !isAskedFirst(name))), suspects) ??
     suspects;
   return suspects.filter((name) => heard.includes(name) || isMisplaced(name));
+}
+
+/** Returns the recorded leader, if it is among the suspects, has a successor, and no voter's forwarder reaches it. */
+async function lostLeader(
+  { config, plan, previous }: RunStart,
+  suspects: readonly string[],
+  voters: ReadonlyMap<string, Facts>,
+  { ask, isPreview }: Witnesses,
+): Promise<string | undefined> {
+  const leader = previous.leader?.node;
+  if (!leader || !suspects.includes(leader) || plan.coordinator === null) return undefined;
+  // A preview that asks no host leaves the question to the update.
+  if (!config.probe) return isPreview ? leader : undefined;
+  const isReached = (answers: ReadonlyMap<string, Facts>): boolean | undefined => {
+    const views = [...answers.values()].flatMap(({ paths }) => paths?.watched[leader] ?? []);
+    return views.length === 0 ? undefined : views.some(({ up }) => up.length > 0);
+  };
+  const isReachedNow = isReached(voters);
+  if (isReachedNow === false) return leader;
+  if (!isReachedNow || !config.paths) return undefined;
+  // The leader may have died a moment ago, and forwarders give up a path only after several misses.
+  const { misses, standbySeconds, timeoutSeconds } = config.paths;
+  await sleep(Math.min(misses * (standbySeconds + timeoutSeconds), LONGEST_WAIT_SECONDS) * 1000);
+  return isReached(await ask([...voters.keys()])) === false ? leader : undefined;
 }
 
 /** Returns the nodes that any of these hosts' daemons hears, or undefined if none of them lists its peers. */
