@@ -1,7 +1,9 @@
 /** `fleet leader NAME`: proposes, or makes, the edit with which that host leads. */
 
+import { change } from "../../components/fleet/conditions/step";
 import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { sparesWorkers } from "../../components/fleet/leader/spared";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { textDiff } from "../../components/shared/diff";
 import { loadInventory } from "../../hosts/inventory";
 import { whyCannotLead } from "../../hosts/rules/preferredLeader";
@@ -9,6 +11,7 @@ import { replaceFile } from "../shared/fileEdits/replaceFile";
 import { planOrErrors, readInventory } from "../shared/inventory/inventoryFile";
 import { NETWORK } from "../shared/stack/mistakes";
 import { loadStackContext } from "../shared/stack/settings";
+import { printNext } from "../shared/terminal/printNext";
 import { printJson } from "../shared/terminal/terminal";
 import { UsageError } from "../shared/terminal/usageError";
 import { dataOfMove } from "./data";
@@ -50,6 +53,8 @@ export async function chooseLeader(name: string, options: LeaderOptions): Promis
   process.stderr.write(
     `${summary(file, from, name, diff !== "", written, sparesWorkers(settings))}\n`,
   );
+  const up = commandLine({ stack }, "up");
+  if (written && from !== name) printNext([change(`make ${name} the leader`, up)], process.stderr);
 }
 
 function summary(

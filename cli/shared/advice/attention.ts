@@ -18,9 +18,9 @@ import { describeNoQuorum } from "../health/verdict";
 import { type Adviser } from "./adviser";
 import { codeConcerns } from "./codeConcerns";
 import { withRun } from "./codeSteps";
+import { finishMoveStep, leaderlessStep } from "./leaderSteps";
 import { NetworkConcerns } from "./networkConcerns";
 import { restartStep } from "./stepContext";
-import { leaderlessStep } from "./workSteps";
 
 const SHOWN_HOSTS = 3;
 
@@ -97,7 +97,9 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
   const marked = isNewFleet(adviser.context.observation.facts) ? undefined : leader?.planned;
   const place = (one: FleetTrouble & HostFinding): number => placeOf(one, byName.get(one.host));
   const groups = [...alike(others, marked), ...alike(edits)].sort(
-    (a, b) => place(a.first) - place(b.first),
+    (a, b) =>
+      place(a.first) - place(b.first) ||
+      Number(b.first.host === marked) - Number(a.first.host === marked),
   );
   const withState = new Set(ofHosts.flatMap(({ host, topic }) => (topic === "state" ? host : [])));
   const concerns = groups.map((group): Concern => {
@@ -226,6 +228,17 @@ function fleetEffects(
       next: { ...leaderlessStep(context), urgency: "fleet" },
       isCausedBy: ({ host }) => leader.state === "none" && host === leader.planned,
       isHiddenBy: ({ host }) => leader.state === "none" && host === leader.planned,
+    });
+  }
+  const ofMove = leader?.state === "one" ? finishMoveStep(context) : undefined;
+  if (leader && ofMove) {
+    const text = `the move of the leader to ${leader.planned} is not finished`;
+    effects.push({
+      text,
+      symptom: text,
+      next: ofMove,
+      isCausedBy: ({ host }) => host === leader.planned,
+      isHiddenBy: () => false,
     });
   }
   return effects;

@@ -11,6 +11,7 @@ import { troublesOf } from "../health/troubles";
 import { certificateStep, leaderCertificateStep } from "./certificateSteps";
 import { catchUpStep, isSuspect, macStep, withRun, pinStep } from "./codeSteps";
 import { checkStep, leaderLogStep } from "./fleetSteps";
+import { finishMoveStep } from "./leaderSteps";
 import { stateStep, sudoStep } from "./stateSteps";
 import {
   codeIn,
@@ -26,7 +27,12 @@ import { diskStep, obstacleStep, problemStep, refusedWorkStep, trainingStep } fr
 
 /** Returns the step for the topic, or by default for the most basic thing that is wrong. */
 export function nextStep(explanation: Explanation, context: StepContext, topic?: Topic): NextStep {
+  // A restart would bring a successor back as a follower.
+  const isAboutStart = topic === undefined || topic === "stale-keys" || topic === "state";
+  const mayStart =
+    explanation.plan.coordinator && isAboutStart && explanation.status?.state !== "BLOCKED";
   const remedy =
+    (mayStart ? finishMoveStep(context) : undefined) ??
     (topic ? stepAbout(topic, explanation, context) : firstStep(explanation, context)) ??
     quietStep(explanation, context);
   return { ...remedy, urgency: remedy.urgency ?? urgencyOf(explanation, context) };

@@ -20,7 +20,8 @@ import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../../components/ringrift/clea
 import { type Explanation, type WorkObstacle } from "../health/explain";
 import { REMEDIES } from "../health/problems";
 import { withdrawnStep, withRun } from "./codeSteps";
-import { afterDeploy, fleetStep, leaderLogStep, lossStep } from "./fleetSteps";
+import { afterDeploy, fleetStep, lossStep } from "./fleetSteps";
+import { leaderlessStep } from "./leaderSteps";
 import {
   inVotersStack,
   namesIn,
@@ -163,29 +164,6 @@ export function cutOffStep(context: StepContext): NextStep {
     );
   const advice = `restore the network of the leader ${lostContact.leader}; the log of ${host} has the errors`;
   return { ...byHand(advice, logs, "fleet"), or: ifLeaderIsLost(context) };
-}
-
-/** Returns the step for a fleet without a leader, or with several. */
-export function leaderlessStep(context: StepContext): NextStep {
-  const { hosts, leader } = context.observation.status;
-  const ofVoters = { ...inVotersStack(context), hosts: [] };
-  const planned = hosts.find(({ host }) => host === leader?.planned);
-  if (!planned)
-    return leader?.planned
-      ? look("see who follows whom", onFleet(ofVoters, "leader"))
-      : withRun(
-          ofVoters,
-          byHand("give one voter role: coordinator in the inventory, and then apply that"),
-        );
-  if (planned.state !== "HEALTHY")
-    return {
-      ...look(`see why the leader ${planned.host} is down`, onFleet(ofVoters, "why", planned.host)),
-      or: planned.state === "UNREACHABLE" ? ifLeaderIsLost(context) : undefined,
-    };
-  const others = leader?.leaders.filter((name) => name !== planned.host) ?? [];
-  if (others.length === 0) return leaderLogStep(ofVoters, "why it does not take the lead");
-  const advice = `make ${others.join(" and ")} step down, so that only ${planned.host} leads`;
-  return afterDeploy(withRun(ofVoters, change(advice)), ofVoters);
 }
 
 export function problemStep(

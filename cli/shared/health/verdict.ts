@@ -34,6 +34,7 @@ export function verdictOf(status: FleetStatus, concerns: readonly Concern[]): st
     ...(voters.alive < voters.quorum && !voters.noContact ? ["the voters have no quorum"] : []),
     ...(leads ? [`${leader.leaders.join("")} leads`] : []),
     ...(leader?.state === "none" ? ["nobody leads"] : []),
+    ...(leader?.state === "waiting" ? ["nobody leads yet"] : []),
   ];
   const count = concerns.length;
   const verdict = countOf(concerns);

@@ -5,6 +5,7 @@
 
 import { FORMER_LEADERS } from "../../../components/fleet/leader/part";
 import { factsRequest } from "../../../components/host/compare";
+import { NODE_CONF } from "../../../components/host/names";
 import { reachableFromItself, renderAbsent, startScriptOf } from "../../../components/host/render";
 import { type FactsRequest } from "../../../components/host/spec";
 import { workNeeds } from "../../../components/host/workNeeds";
@@ -24,6 +25,10 @@ export function requestOf(host: DeployHostPlan): FactsRequest {
     port,
     needs: workNeeds(host, true),
     // No content has this digest, so the probe returns the text.
-    files: host.coordinator ? [{ path: FORMER_LEADERS, digest: "none", staged: false }] : [],
+    files: (host.coordinator ? [FORMER_LEADERS, NODE_CONF] : []).map((path) => ({
+      path,
+      digest: "none",
+      staged: false,
+    })),
   };
 }

@@ -1,9 +1,12 @@
 /** What the recap says about the list of nodes: who has left it, and where that is not in effect yet. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
+import { END_JOBS } from "../../fleet/common/overrides";
 import { condition } from "../../fleet/conditions/catalogue";
 import { type Notice, notice, withAdvice } from "../../fleet/conditions/notice";
-import { byHand } from "../../fleet/conditions/step";
+import { TRAINS } from "../../fleet/conditions/rolloutHolds";
+import { byHand, fixThenUp } from "../../fleet/conditions/step";
+import { type NextStep } from "../../fleet/next/nextStep";
 import { type IdentityState } from "../../fleet/state/identity";
 import { hostList } from "../../shared/hostList";
 
@@ -29,6 +32,8 @@ export interface ListChange {
   readonly last: Pick<IdentityState, "nodes"> | undefined;
   readonly next: Pick<IdentityState, "nodes">;
   readonly reach: ListReach;
+  /** The uninstall of these retired hosts waits for a job. @default none */
+  readonly busyRetirees?: readonly string[];
   /** In a stack without the voters: the one that has them. `last` is that stack's then. */
   readonly votersStack?: string | undefined;
 }
@@ -50,6 +55,7 @@ export function listNotices(change: ListChange): Notice[] {
   );
   return [
     ...(votersStack === undefined ? revocationNotices(change) : shardNotices(change, votersStack)),
+    ...retireeNotices(change),
     ...(refused.length > 0
       ? [note(`still members, although their entries have errors: ${names(refused)}`)]
       : []),
@@ -59,10 +65,33 @@ export function listNotices(change: ListChange): Notice[] {
   ];
 }
 
-function revocationNotices({ plan, last, next, reach }: ListChange): Notice[] {
+const reachesVoter = ({ plan, reach }: ListChange): boolean =>
+  plan.voters.effective.some((voter) => reach.reached.includes(voter));
+
+/** Says that a stolen host is locked out, because its deferred uninstall would suggest that nothing has happened yet. */
+function retireeNotices(change: ListChange): Notice[] {
+  const hosts = (change.busyRetirees ?? []).filter((name) => !(name in change.next.nodes));
+  if (hosts.length === 0 || !reachesVoter(change)) return [];
+  const fact = `${names(hosts)} ${hosts.length === 1 ? "is" : "are"} revoked already`;
+  const step: NextStep = {
+    ...fixThenUp(
+      `Nothing is urgent, because ${fact}. For the uninstall, let the job there finish`,
+      { limit: hosts },
+    ),
+    or: [
+      { advice: "end that job, which is then lost", up: { limit: hosts, variables: [END_JOBS] } },
+    ],
+    urgency: "host",
+    covers: { hosts },
+  };
+  return [{ ...notice(TRAINS, `${fact}, and only the uninstall waits for a job`), step }];
+}
+
+function revocationNotices(change: ListChange): Notice[] {
+  const { last, next, reach } = change;
   const revoked = Object.keys(last?.nodes ?? {}).filter((name) => !(name in next.nodes));
   if (revoked.length === 0) return [];
-  if (!plan.voters.effective.some((voter) => reach.reached.includes(voter)))
+  if (!reachesVoter(change))
     return [warning(`not revoked yet: ${names(revoked)}; no voter gets the new list in this run`)];
   const later =
     reach.missed.length === 0

@@ -7,6 +7,7 @@
 import { findProvider } from "../../../hosts/providers";
 import { type ProbeResult } from "../../host/probe/types";
 import { type NextStep, type Action } from "../next/nextStep";
+import { withSuccessor } from "./leaderless";
 import { type HostFault } from "./outcome";
 import { look, change, byHand, type StepSubject, type Successor } from "./step";
 
@@ -28,15 +29,27 @@ export function faultOf(probe: ProbeResult | undefined): HostFault {
 export const removeForeign = (names: string): string =>
   `Remove ${names} from this inventory, because another fleet has it`;
 
+/** With these faults, nothing can be done on the host from here. */
+const LOST: readonly HostFault[] = ["unreachable", "stalled", "stopped-at-owner"];
+
 export function hostStep(fault: HostFault, subject: HostSubject): NextStep {
-  const { hosts, names, provider, leader, successor, command } = subject;
+  const { hosts, leader, successor, command } = subject;
+  const step = stepOnHost(fault, subject);
+  const [isLost, isNeeded] = [LOST.includes(fault), successor?.isNeeded === true];
+  const mayReplace = hosts.includes(leader ?? "") && (isLost || (isNeeded && fault !== "stopped"));
+  return mayReplace
+    ? withSuccessor(step, moveLeader(successor, command), isLost && isNeeded)
+    : step;
+}
+
+function stepOnHost(fault: HostFault, subject: HostSubject): NextStep {
+  const { hosts, names, provider, leader, command } = subject;
   const [first = ""] = hosts;
   const thenLogIn = (advice: string) =>
     byHand(`${advice}; then try the login`, command("ssh", first));
   // `fleet ssh` may succeed with some faults, and so would prove nothing.
   const thenCheck = (advice: string) =>
     byHand(`${advice}; then check again`, command("why", first));
-  const ifLeaderIsLost = hosts.includes(leader ?? "") ? moveLeader(successor, command) : undefined;
   switch (fault) {
     case "unreachable": {
       const stopped = `whether ${names} ${hosts.length === 1 ? "has" : "have"} stopped`;
@@ -46,7 +59,7 @@ export function hostStep(fault: HostFault, subject: HostSubject): NextStep {
       const ifGone = {
         advice: "if a machine is gone for good, delete its entry from the inventory",
       };
-      return { ...step, or: ifLeaderIsLost ?? [ifGone] };
+      return { ...step, or: hosts.includes(leader ?? "") ? [] : [ifGone] };
     }
     case "stalled":
       return thenLogIn(`restart sshd on ${names} from the machine's console, or reboot it`);
@@ -90,7 +103,7 @@ export function hostStep(fault: HostFault, subject: HostSubject): NextStep {
         command("restart", hosts.join()),
       );
     case "stopped-at-owner":
-      return { ...thenCheck(`ask the owner of ${names} to start its daemon`), or: ifLeaderIsLost };
+      return thenCheck(`ask the owner of ${names} to start its daemon`);
     case "crashed":
       return look(`read why the daemon on ${first} has exited`, command("logs", first));
   }
@@ -105,6 +118,9 @@ export function moveLeader(
   const loss = successor.hasCopy
     ? "It is the standby, so what came after its last copy is lost"
     : "It has no copy, so the ratings, the queue, promoted models, training files and games are lost";
-  const advice = `if the leader is gone for good, let ${successor.name} lead from the next up. ${loss}`;
+  const condition = successor.isNeeded
+    ? "unless the leader comes back at once"
+    : "if the leader is gone for good";
+  const advice = `${condition}, let ${successor.name} lead from the next up. ${loss}`;
   return [{ advice, command: command("leader", successor.name, "--write") }];
 }

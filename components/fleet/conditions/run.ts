@@ -1,7 +1,10 @@
 /** Has the conditions that are found at the end of a run. */
 
+import { type NextStep } from "../next/nextStep";
 import { condition } from "./catalogue";
-import { look, byHand, fixThenUp } from "./step";
+import { chooseOther, startLeader } from "./leaderless";
+import { EVALUATES, TRAINS } from "./rolloutHolds";
+import { look, byHand, change, fixThenUp, type StepSubject } from "./step";
 
 export const NO_SINGLE_LEADER = condition({
   code: "no-single-leader",
@@ -10,11 +13,28 @@ export const NO_SINGLE_LEADER = condition({
   text: "No host leads, or several do.",
   remedy:
     "run fleet up, which restarts extra leaders as followers; replace a dead leader with fleet leader",
-  step: ({ leader, inTrouble, command }) =>
-    inTrouble.some(({ host }) => host === leader)
+  step: (subject) =>
+    stepForMissingLeader(subject) ??
+    (subject.inTrouble.some(({ host }) => host === subject.leader)
       ? undefined
-      : look("Find out why the fleet has no leader, or more than one", command("status")),
+      : look("Find out why the fleet has no leader, or more than one", subject.command("status"))),
 });
+
+/** Returns the step for a chosen leader that answers, but that the run has not started. `hostStep` has that for a lost one. */
+function stepForMissingLeader(subject: StepSubject): NextStep | undefined {
+  const { missingLeader: outcome, successor } = subject;
+  if (!outcome) return undefined;
+  const { host, kind, also = [] } = outcome;
+  const codes = [outcome, ...also].map(({ code }) => code);
+  const waitsForJob = codes.every((code) => code === TRAINS.code || code === EVALUATES.code);
+  if (waitsForJob || kind === "limited") {
+    const step = startLeader(host, waitsForJob, subject);
+    return { ...step, isDecisive: true, covers: { hosts: [host] } };
+  }
+  const [other] = successor?.isMoveOpen ? chooseOther(subject) : [];
+  const isStuck = ["failed", "blocked", "held", "deferred"].includes(kind);
+  return other && isStuck ? change(`Nobody leads, so ${other.advice}`, other.command) : undefined;
+}
 
 export const NO_QUORUM = condition({
   code: "no-quorum",

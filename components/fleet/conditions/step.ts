@@ -19,6 +19,10 @@ export interface Successor {
   readonly name: string;
   /** It is the standby, and so has a copy of the leader's data. */
   readonly hasCopy: boolean;
+  /** Nobody leads now. @default false */
+  readonly isNeeded?: boolean;
+  /** The chosen leader had not taken over when it was probed. @default false */
+  readonly isMoveOpen?: boolean;
 }
 
 /** Says what a condition's step is about. */
@@ -37,6 +41,8 @@ export interface StepSubject {
   readonly successor: Successor | undefined;
   /** The host that the inventory makes the leader. */
   readonly leader: string | null;
+  /** That host's outcome, if nobody leads. */
+  readonly missingLeader?: Outcome | undefined;
   /** All hosts of the run that have failed, are held, or could not be checked. */
   readonly inTrouble: readonly Outcome[];
   /** True if the quorum needs every declared voter, as with one or two. */

@@ -3,6 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { lacksSpace } from "../../host/facts/storage";
 import { type ProbeAgain } from "../../host/probe/types";
+import { isGone } from "../../../hosts/plan/action";
 import { shownAction } from "../../../hosts/plan/selfManaged";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { releasesIn } from "../../host/facts/history";
@@ -10,13 +11,14 @@ import { machineOf } from "../../host/machine";
 import { commitOf } from "../../host/restart";
 import { THIS_VERSION, VERSION } from "../../shared/version";
 import { checkFleet, networkNotices } from "../checks/resources";
+import { plural } from "../common/amounts";
 import { hasOverrides } from "../common/overrides";
 import { NO_HOST } from "../common/partialRun";
 import { NOBODY_ASKED, type NoContact } from "../conditions/noContact";
 import { type Notice, notice } from "../conditions/notice";
 import { debtsOf, type Outcome } from "../conditions/outcome";
 import { judge, type Judgement, worsen } from "../conditions/policy";
-import { PROBE_OFF } from "../conditions/probe";
+import { PROBE_OFF, UNREACHABLE } from "../conditions/probe";
 import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER, API_FAILED } from "../conditions/run";
 import { storageNotices } from "../conditions/storage";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
@@ -86,6 +88,9 @@ export async function report(
   const { leader, reason } = await leaderAfter(start, end, noContact);
   const checkNotices = await networkNotices(start, end, failedChecks, !reason && !noContact);
   if (reason !== undefined) checkNotices.push(notice(NO_SINGLE_LEADER, reason));
+  // A self-managed leader has yet to be installed, which has a step of its own.
+  else if (leader?.state === "none" && !pulumi.runtime.isDryRun())
+    checkNotices.push({ ...notice(NO_SINGLE_LEADER, "no leader yet", "yellow"), step: null });
   const ofStorage = storageNotices(await withPresentStorage([...tasks.values()], probeAgain));
   const times = runProgress.end();
   const specs = [...tasks.values()].map(({ prepare, activate }) => ({
@@ -208,12 +213,17 @@ function judgeRun(
   notices: readonly Notice[],
   alive: number | undefined,
 ): { readonly judgement: Judgement; readonly ofQuorum: readonly Notice[] } {
+  const hasLeft = ({ host, kind }: Outcome): boolean =>
+    kind === "unreachable" && isGone(plan.hosts.get(host));
   // A held change of voters has a yellow notice of its own.
   const byPolicy = judge(
-    outcomes.filter(({ code }) => code !== VOTERS_UNSAFE.code),
+    outcomes.filter((one) => one.code !== VOTERS_UNSAFE.code && !hasLeft(one)),
     policy,
   );
-  const overall = notices.reduce(worsen, byPolicy);
+  const overall = [...silentRetirees(outcomes.filter(hasLeft).length), ...notices].reduce(
+    worsen,
+    byPolicy,
+  );
   const reason = state === "present" ? whyNoQuorum(plan.voters, alive, overall.light) : undefined;
   const ofQuorum = reason === undefined ? [] : [notice(NO_QUORUM, reason)];
   const judgement = ofQuorum.reduce(worsen, overall);
@@ -221,6 +231,12 @@ function judgeRun(
   // Failing an update also keeps the engine from deleting removed resources.
   if (judgement.light === "red" && !pulumi.runtime.isDryRun()) failRun();
   return { judgement, ofQuorum };
+}
+
+/** A retired host is neither a worker nor a voter, so its silence counts against no limit of the policy. */
+function silentRetirees(count: number): Notice[] {
+  const reason = `${plural(count, "retired host")} could not be reached`;
+  return count === 0 ? [] : [notice(UNREACHABLE, reason)];
 }
 
 /** Returns the last run's debts, without those of hosts that have switched by themselves since, and so have caught up. */

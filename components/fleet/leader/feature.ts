@@ -13,12 +13,14 @@ import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
 import { type Notice, notice, withAdvice } from "../conditions/notice";
 import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../conditions/rolloutHolds";
-import { change, ALL_HOSTS } from "../conditions/step";
+import { byHand, change, ALL_HOSTS } from "../conditions/step";
 import { commandLine } from "../next/commandLine";
+import { type NextStep } from "../next/nextStep";
 import { stackName } from "../resources/stackRun";
 import { holdTask } from "../run/holdTask";
 import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, type Task } from "../run/task";
+import { shortCommit } from "../run/versions";
 import {
   isFlagged,
   assignLeader,
@@ -38,14 +40,32 @@ const QUEUE_REFUSES = condition({
   light: "yellow",
   text: "The leader's queue gives a new host no jobs.",
   remedy: "run up again, or restart the leader with fleet restart",
-  step: () => ({
-    ...change(
-      "Restart the leader with a run on all hosts, so that it gives work to the new ones",
-      ALL_HOSTS,
-    ),
-    isConsequence: true,
-  }),
+  step: () => restartByRun(),
 });
+
+/** @param ships names what that run would also bring to the hosts that this one has left out */
+function restartByRun(ships?: string): NextStep {
+  const advice =
+    "Restart the leader with a run on all hosts, so that it gives work to the new ones";
+  const step = ships
+    ? byHand(
+        `${advice}. That run also ships ${ships} to the fleet, so go on only if you want that`,
+        ALL_HOSTS,
+      )
+    : change(advice, ALL_HOSTS);
+  return { ...step, isConsequence: true };
+}
+
+/** Names the code that some host lacks after this run, if there is any. */
+function waitingCode(
+  { config }: RunStart,
+  { tasks, results, codeVerdicts }: RunEnd,
+): string | undefined {
+  const isBehind = (name: string): boolean =>
+    codeVerdicts?.getsNewCode(name) === true && !isActivated(results.get(name));
+  if (![...tasks.keys()].some(isBehind)) return undefined;
+  return config.source ? `commit ${shortCommit(config.source.commit)}` : "the new packages";
+}
 
 export const leaderFeature: Feature = (start) => {
   const { config, plan, previous } = start;
@@ -80,7 +100,10 @@ export const leaderFeature: Feature = (start) => {
       const queue = queueAfter(end);
       for (const reason of queue.notices) {
         const found = notice(QUEUE_REFUSES, reason, queue.isRefusing ? "yellow" : "green");
-        notices.push(queue.toRestart === undefined ? found : withRestart(found, queue.toRestart));
+        const step = queue.isRefusing ? restartByRun(waitingCode(start, end)) : undefined;
+        notices.push(
+          queue.toRestart === undefined ? { ...found, step } : withRestart(found, queue.toRestart),
+        );
       }
       return Promise.resolve();
     },

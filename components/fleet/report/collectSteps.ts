@@ -23,6 +23,8 @@ export interface StepSources {
   /** Steps that belong to no notice. */
   readonly others: readonly NextStep[];
   readonly leader: string | null;
+  /** @default false */
+  readonly isLeaderless?: boolean;
   readonly successor?: Successor | undefined;
   /** @default false */
   readonly needsAllVoters?: boolean;
@@ -114,6 +116,7 @@ function subjectOf(hosts: readonly string[], detail: string, sources: StepSource
     detail,
     provider: "",
     leader,
+    missingLeader: sources.isLeaderless ? outcomes.find(({ host }) => host === leader) : undefined,
     successor,
     needsAllVoters,
     stack,
@@ -134,11 +137,12 @@ function stepOf(code: string | undefined, subject: StepSubject): ReturnType<Step
 
 /**
  * Lets a step yield to a decisive one. It loses its further run, and is dropped if it has nothing else, unless it always
- * shows. Any other command that changes something comes later.
+ * shows. Any other command that changes something comes later, unless no host works without it.
  */
 function yielding({ up, or = [], ...step }: Found): Found | [] {
   const others = or.filter((one) => !one.up);
-  if (!up) return { ...step, or: others, ...(step.effect === "changes" && { urgency: "later" }) };
+  const canWait = step.effect === "changes" && step.urgency !== "fleet";
+  if (!up) return { ...step, or: others, ...(canWait && { urgency: "later" }) };
   if (step.effect !== "manual" && !step.isAlwaysShown) return [];
   return { ...step, effect: "manual", or: others };
 }

@@ -128,6 +128,7 @@ function stepsFor(input: RecapInput, retry: string | null) {
     notices,
     others: noContact ? [noContactStep(noContact), ...others] : others,
     leader: leader?.planned ?? null,
+    isLeaderless: leader?.state === "none",
     successor,
     needsAllVoters: voters.declared.length <= voters.quorum,
     stack,

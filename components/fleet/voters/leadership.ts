@@ -6,7 +6,9 @@
  */
 
 import { type Facts } from "../../host/facts";
+import { NODE_CONF } from "../../host/names";
 import { formerId } from "../../host/oldDaemon";
+import { isFlagged } from "../state/leader";
 import { type LeadershipState } from "../state/recapWords";
 import { CRASH_LOOP, hasDaemon, isAlive } from "./quorum";
 import { type TrustedFacts } from "./trustedFacts";
@@ -93,11 +95,16 @@ export function follows(node: string, facts: Facts | undefined): string | null {
   return report && !report.leads ? report.follows : null;
 }
 
-/** Returns whether the planned leader has been prepared for a move, and still follows the old one. */
+/** Returns whether the planned leader still has a follower's release, with which it never leads. */
+export function lacksFlag(facts: Facts | undefined): boolean {
+  return facts?.files[NODE_CONF] !== undefined && !facts.oldDaemon && !isFlagged(facts, true);
+}
+
+/** Returns whether the planned leader has been prepared for a move that is not finished. */
 export function awaitsLead(node: string, facts: Facts | undefined): boolean {
   // A forwarder watches for the absence of the leader that it was given, unless that is its own node.
   const isAssigned = facts?.paths?.error === null && !facts.paths.absence;
-  return isAssigned && (follows(node, facts) ?? node) !== node;
+  return isAssigned && (lacksFlag(facts) || (follows(node, facts) ?? node) !== node);
 }
 
 /**
@@ -160,14 +167,15 @@ function stateOf(
   observation: LeaderObservation,
 ): LeadershipState {
   if (leaders.length > 0) return leaders.length === 1 ? "one" : "several";
-  const { planned, facts } = observation;
+  const { planned, facts, started } = observation;
   const running = [...facts.keys()].filter(
     (node) => hasDaemon(facts.get(node)) || isStarting(node, observation),
   );
   const isNewFleet = running.length > 0 && running.every((node) => isStarting(node, observation));
   const leaderService = planned === null ? undefined : facts.get(planned)?.service?.state;
   const hasEnded = leaderService === "failed" || leaderService === "stopped";
-  if ((isNewFleet && !hasEnded) || isStarting(planned, observation)) return "waiting";
+  const isHeld = planned !== null && !started?.has(planned) && lacksFlag(facts.get(planned));
+  if (!isHeld && ((isNewFleet && !hasEnded) || isStarting(planned, observation))) return "waiting";
   return isLeaderless(reports, observation) ? "none" : "unknown";
 }
 

@@ -2,10 +2,12 @@
 
 import { type HostPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
+import { trainingOf } from "../../host/facts/jobs";
 import { type Successor } from "../conditions/step";
+import { judgeLeadership, lacksFlag } from "./leadership";
 import { isAlive, isSeenAlive } from "./quorum";
 
-/** Returns a live voter that can lead in place of the planned leader. The standby comes first. */
+/** Returns a live voter that can lead in place of the planned leader. The standby comes first, then one without a job. */
 export function successorOf(
   hosts: ReadonlyMap<string, HostPlan>,
   facts: ReadonlyMap<string, Facts | undefined>,
@@ -18,8 +20,17 @@ export function successorOf(
       ? !!own.transfers.copies?.standby
       : [...facts.values()].some((found) => found?.paths?.watched[name]?.standby);
     return (own ? isAlive(name, own) : host.selfManaged && isSeenAlive(name, facts))
-      ? { name, hasCopy }
+      ? { name, hasCopy, isFree: own !== undefined && trainingOf(own).length === 0 }
       : [];
   });
-  return able.find(({ hasCopy }) => hasCopy) ?? able[0];
+  const best = able.find(({ hasCopy }) => hasCopy) ?? able.find(({ isFree }) => isFree) ?? able[0];
+  if (!best) return undefined;
+  const planned =
+    [...hosts.values()].find((host) => host.action === "deploy" && host.coordinator)?.name ?? null;
+  return {
+    name: best.name,
+    hasCopy: best.hasCopy,
+    isNeeded: judgeLeadership({ planned, facts }).state === "none",
+    isMoveOpen: lacksFlag(facts.get(planned ?? "")),
+  };
 }

@@ -17,6 +17,7 @@ import { type IdentityState } from "../../../fleet/state/identity";
 import { assignLeader } from "../../../fleet/state/leader";
 import { type NodeList } from "../../../fleet/state/nodes/list";
 import { canonicalJson, sha256 } from "../../../host/digest";
+import { waitsForJob } from "../../busy/decision";
 import { certificatePlaceholder, type Issued, nodeCertificate } from "../certificates";
 import { cutOffNodes, describeCutOff, hasOldForwarders, splitWarning } from "../cutOff";
 import { type SeenForwarders, withIdentities } from "../members";
@@ -155,6 +156,9 @@ export class FleetIdentity implements FeatureRun {
         last,
         next,
         reach: this.reach(next, end),
+        busyRetirees: [...end.results].flatMap(([name, result]) =>
+          isGone(start.plan.hosts.get(name)) && waitsForJob(result) ? name : [],
+        ),
         votersStack: start.config.fromVoters?.stack,
       }),
     ];

@@ -8,7 +8,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Facts } from "../../../host/facts";
-import { daemonOnly } from "../../../host/probe/types";
+import { daemonOnly, withoutGpuCheck } from "../../../host/probe/types";
 import { factsOf } from "../../conditions/commandDecision";
 import { type RunEnd, type RunStart } from "../../run/hooks";
 import { isActivated, restarts, type Task } from "../../run/task";
@@ -37,7 +37,7 @@ export async function judgeLeader(start: RunStart, end: RunEnd): Promise<LeaderV
   const facts = new Map([
     ...tasks.map(({ name, facts: found }) => [name, found] as const),
     ...[...(end.members?.keys() ?? [])].map((name) => [name, undefined] as const),
-    ...(isPreview ? [] : await probeAfterRun(restarted, start)),
+    ...(isPreview ? [] : await probeAfterRun(restarted, start, end)),
   ]);
   const started = restarted.map(({ name }) => name).filter((n) => isActivated(end.results.get(n)));
   const leadership = judgeLeadership({ planned, facts, started: new Set(started) });
@@ -75,13 +75,20 @@ function activateOf({ name }: Task, { results }: RunEnd): string {
 async function probeAfterRun(
   restarted: readonly Task[],
   { config, connector, plan }: RunStart,
+  { results }: RunEnd,
 ): Promise<(readonly [string, Facts | undefined])[]> {
   const matters = ({ name, facts }: Task) => name === plan.coordinator || leads(name, facts);
   const others = restarted.filter((task) => !matters(task)).slice(0, SAMPLE);
   const targets = [...restarted.filter(matters), ...others].flatMap(({ target }) => target ?? []);
   if (targets.length === 0) return [];
   const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };
-  const probes = await connector.probe(targets.map(daemonOnly), options);
+  // Only the whole probe shows whether a failed restart has left the leader with a follower's release.
+  const narrowed = targets.map((one) =>
+    one.name === plan.coordinator && !isActivated(results.get(one.name))
+      ? withoutGpuCheck(one)
+      : daemonOnly(one),
+  );
+  const probes = await connector.probe(narrowed, options);
   return [...probes].map(([name, probe]) => [name, factsOf(probe)]);
 }
 
