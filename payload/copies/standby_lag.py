@@ -38,9 +38,11 @@ class LagTracker:
         self.begin([path])
         self._failures[path] = time.time(), error
 
-    def progress(self) -> None:
+    def arrive(self, path: str) -> None:
         """Records that a large file has arrived, which restarts the timeout of the queued ones."""
         self._progressed_at = time.time()
+        self._since.pop(path, None)
+        self._failures.pop(path, None)
 
     def keep_only(self, paths: set[str]) -> None:
         """Stops tracking the files outside `paths`, which have caught up, and saves the times."""

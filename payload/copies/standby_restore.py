@@ -45,6 +45,7 @@ class Restore:
         """`own_term` is the term in which this host last led, or 0 if it never has."""
         self._host, self._standby, self._store, self._own_term = host, standby, store, own_term
         self._service = host.access().service
+        self._has_led = host.marks().has_led
         self._small_dbs = Patterns(standby.databases, [])
         self._permanent = Patterns(standby.permanent, [])
         self.own_games: dict[str, str] = {}  # Why each local game database was not replaced.
@@ -112,7 +113,7 @@ class Restore:
     def _keeps_games(self, path: str, copy: str | None) -> bool:
         """Tells whether this host, as a former leader, has far more games than the replica."""
         live = self._live_path(path)
-        has_own = path.startswith(GAMES) and self._host.marks().has_led and is_database(live)
+        has_own = path.startswith(GAMES) and self._has_led and is_database(live)
         if not has_own:
             return False
         content = measure(live)
@@ -209,13 +210,12 @@ class Restore:
         # If the leader's file listing had errors, an unlisted file is not necessarily deleted.
         received = [] if WHOLE_SOURCE in manifest.missing else filter(matches_rule, self._received)
         unlisted = {*manifest.deleted, *received} - set(manifest.files) - set(manifest.missing)
-        has_led = self._host.marks().has_led
         return sorted(
             path
             for path in unlisted
             if os.path.isfile(self._live_path(path)) and self._received.get(path, (0, 0)) <= latest
             # Keep files that this host created itself, unless it has been a leader.
-            if path in self._received or has_led
+            if path in self._received or self._has_led
         )
 
     def _await_closed(self, paths: list[str]) -> None:

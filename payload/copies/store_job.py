@@ -22,7 +22,7 @@ from copies.copy_source import Listing, Source
 from copies.copy_space import Limit, space_below_cap
 from copies.standby_lag import LagTracker
 from copies.standby_manifest import Manifest
-from copies.standby_retention import purgeable
+from copies.standby_retention import RetainedFile, purgeable
 from copies.standby_store import LATEST, STORE, Store, files_in, remove, replace_with_link
 from copies.standby_trash import Trash
 from forwarder.transfers.rsync_command import Access
@@ -42,6 +42,7 @@ class StoreJob(Job):
         self.is_move = is_move
         self.max_pause = 0.0 if is_move else self.max_pause
         self._bytes_before_sync = 0
+        self._retained: dict[int, list[RetainedFile]] = {}  # The trash's files, by their size.
         name = f"{rule.name}_move" if is_move else rule.name
         self._lag = LagTracker(f"{host.state}/behind-{name}.json", max_lag)
 
@@ -111,9 +112,20 @@ class StoreJob(Job):
             self._lag.fail(path, failure.error)
         return failure
 
-    def clear_lag(self, *arrived: str) -> None:
-        """Stops tracking the lag of these files, and of all that have caught up."""
-        self._lag.keep_only({*self.behind, *self.failures} - set(arrived))
+    def clear_lag(self) -> None:
+        """Stops tracking the files that have caught up, and saves the list of the others."""
+        self._lag.keep_only({*self.behind, *self.failures})
+
+    def copy_all(self, entries: list[Entry], deadline: float = float("inf")) -> bool:
+        # The trash is read, and the lag is saved, once for all files: both lists can be long.
+        self._retained = {}
+        for retained in Trash(self.store()).files if entries else []:
+            self._retained.setdefault(retained.size, []).append(retained)
+        try:
+            return super().copy_all(entries, deadline)
+        finally:
+            if any(self._is_large(one.path) for one in entries):
+                self.clear_lag()
 
     def overdue(self) -> Overdue | None:
         """Counts the files whose lag exceeds `max_lag`, and describes the oldest."""
@@ -131,8 +143,7 @@ class StoreJob(Job):
         super()._copy(entry)
         # A small database keeps lagging until it has passed its integrity check.
         if self._is_large(entry.path):
-            self._lag.progress()
-            self.clear_lag(entry.path)
+            self._lag.arrive(entry.path)
 
     def _fetch(self, entry: Entry, target: str) -> int:
         shortfall = entry.size - space_below_cap(target)
@@ -184,7 +195,7 @@ class StoreJob(Job):
 
     def _reuse_retained_file(self, access: Access, entry: Entry, local_path: str) -> None:
         """Hard-links a trashed file that is back on the leader, since a download may not fit."""
-        for retained in Trash(self.store()).files:
+        for retained in self._retained.get(entry.size, []):
             file = f"{STORE}/{retained.file}"
             is_likely = retained.path == entry.path or (
                 retained.irreplaceable and retained.unaccepted
