@@ -46,6 +46,16 @@ export const CANDIDATES = {
 
 const { "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;
 
+/**
+ * The leader keeps its workers' games here: from `fleet drain --collect`, from the rule `games`, and from the daemon's
+ * own sync. A move takes those that no worker has any more.
+ */
+export const LONE_GAMES = [
+  "data/collected/**",
+  `${RINGRIFT_COPIES.games.into}/**`,
+  "data/selfplay/**",
+] as const;
+
 /** What the standby copies from the leader. */
 export const STANDBY_FILES = {
   /** Ratings, history and promotions. A leader whose ratings in one of them are gone has lost its data. */

@@ -16,7 +16,7 @@ from agent.system import mounts
 from copies.copy_folders import COLLECTED, DISPLACED
 from copies.copy_host import Host
 from copies.copy_job import Job
-from copies.copy_rules import WHOLE_SOURCE, CopyError, Rule, SourceBusy, parse_standby
+from copies.copy_rules import NO_DATA, WHOLE_SOURCE, CopyError, Rule, SourceBusy, parse_standby
 from copies.copy_schedule import Schedule
 from copies.copy_send import send
 from copies.copy_source import Source, end_group
@@ -39,7 +39,7 @@ COLLECT = Rule(
         "data/games/**",
         DISPLACED + "/models/**",
     ],
-    exclude=["*.log", "*.lock", "*.tmp", "*.pid"],
+    exclude=NO_DATA,
     interval=0,
     max_database=100 << 30,
     into=COLLECTED,
@@ -94,7 +94,7 @@ def prefetch_or_restore(host: Host, options: argparse.Namespace) -> None:
 def accept(host: Host) -> None:
     """Accepts a data loss so that replication resumes. Works on the leader or on its standby."""
     marks, store, record = host.marks(), Store(host.access().service), host.leader()
-    if record and record.leader.node == host.name:
+    if record and (record.acting or record.leader).node == host.name:
         if marks.loss() is None:
             sys.exit(f"error: {host.name} has lost no data")
         marks.accept(tells_standby=True)

@@ -8,6 +8,8 @@ MAX_ERROR = 300
 # Failures are recorded by path. This key stands for a failure of the source or of its listing.
 WHOLE_SOURCE = ""
 DAY, KEEP_DAYS = 86_400, 14
+# These lie among games and models, but are not worth rescuing.
+NO_DATA = ["*.log", "*.lock", "*.tmp", "*.pid"]
 
 
 class Rule(NamedTuple):
@@ -19,6 +21,8 @@ class Rule(NamedTuple):
     into: str | None = None  # A worker's files go to INTO/NODE/. A leader's files have None.
     quota: int = 0
     needs_gpu: bool = False  # If true, the rule applies only once a GPU is detected here.
+    until_moved: bool = False  # If true, the rule applies only while the old leader still leads.
+    after: str | None = None  # If set, the files are listed in pages, beginning after this path.
 
     @property
     def is_one_off(self) -> bool:
@@ -41,6 +45,7 @@ class Standby(NamedTuple):
     former: list[str]  # These nodes led before the last change of leader.
     keep_days: int = KEEP_DAYS  # A file that the leader has deleted is retained this long.
     is_chosen: bool = False  # A run has chosen this host, so games must not cost it its jobs.
+    lone_games: Rule | None = None  # Only a move takes these, after all others (lone_games.py).
 
 
 def parse_rule(raw: Any) -> Rule:
@@ -48,7 +53,9 @@ def parse_rule(raw: Any) -> Rule:
         *(raw[key] for key in ("name", "files", "exclude", "interval", "maxDatabase")),
         **{key: raw[key] for key in ("into", "quota") if key in raw},
     )
-    return rule._replace(needs_gpu=raw.get("needsGpu", False))
+    return rule._replace(
+        needs_gpu=raw.get("needsGpu", False), until_moved=raw.get("untilMoved", False)
+    )
 
 
 def parse_rules(document: Any) -> list[Rule]:
@@ -59,12 +66,17 @@ def parse_standby(document: Any) -> Standby | None:
     if "standby" not in document:
         return None
     raw = document["standby"]
+    games, lone = raw["games"] and parse_rule(raw["games"]), raw.get("loneGames", [])
     return Standby(
         raw["host"],
         parse_rule(raw["rule"]),
-        raw["games"] and parse_rule(raw["games"]),
+        games and games._replace(files=[one for one in games.files if one not in lone]),
         *(raw[key] for key in ("databases", "lasting", "generations", "maxAge", "former")),
-    )._replace(keep_days=raw.get("keepDays", KEEP_DAYS), is_chosen=raw.get("isChosen", False))
+    )._replace(
+        keep_days=raw.get("keepDays", KEEP_DAYS),
+        is_chosen=raw.get("isChosen", False),
+        lone_games=Rule("lone_games", lone, NO_DATA, 0, games.max_database) if lone else None,
+    )
 
 
 class CopyError(Exception):

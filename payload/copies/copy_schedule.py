@@ -28,10 +28,8 @@ from copies.copy_source import Source
 from copies.copy_staging import sweep
 from copies.games_job import GamesJob
 from copies.standby_job import StandbyJob
-from copies.standby_store import Store
 from copies.store_job import StoreJob
 from forwarder.leader import tenure
-from forwarder.leader.leader_record import Record
 from forwarder.transfers import standby_report
 from forwarder.transfers.rsync_command import Denied
 
@@ -54,15 +52,6 @@ def sources_of(
     if rule.into is not None:
         return peers if leads else []
     return [leader] if leader in peers and leader != own and leader is not None else []
-
-
-def standby_source(standby: Standby, record: Record | None, last: str | None) -> str | None:
-    """Returns the node to back up, which is the old leader until its successor is confirmed."""
-    if record is None:
-        return None
-    if record.confirmed or not standby.former:
-        return record.leader.node
-    return last if last in standby.former else standby.former[-1]
 
 
 def rule_status(rule: Rule, jobs: list[Job], idle: Failure | None, now: float) -> dict[str, object]:
@@ -182,11 +171,6 @@ class Schedule:
         rules = (self._standby.rule, self._standby.games) if self._standby else ()
         return [rule for rule in rules if rule]
 
-    def _last_source(self) -> str | None:
-        with contextlib.suppress(Denied, OSError):
-            return Store(self._host.access().service).record.get("source")
-        return None
-
     def _create_job(self, rule: Rule, source: Source) -> Job:
         if self._standby is None or rule not in self._standby_rules():
             return Job(self._host, rule, source)
@@ -197,18 +181,19 @@ class Schedule:
     def _assign_jobs(self, peers: dict[str, tuple[str, int]]) -> None:
         """Creates a job for each rule and source, reuses unchanged jobs, and cancels the rest."""
         own, record = self._host.name, self._host.leader()
-        leader = record.leader.node if record else None
-        leads = leader == own and record is not None and record.confirmed
+        # Until a new leader has started, the old one goes on collecting and giving out files.
+        leader = (record.acting or record.leader).node if record else None
+        leads = leader == own and record is not None and record.acting is not None
+        is_next = record is not None and own == record.leader.node != leader
         with contextlib.suppress(Denied):
-            self._host.marks().refresh(leads and tenure.has_data(self._host.forwarder_state, own))
+            self._host.marks().refresh(tenure.leads_with_data(self._host.forwarder_state, own))
         old, self._jobs = self._jobs, {}
         idle, self._idle = self._idle, {}
-        for rule in self._rules:
-            origin = leader
-            if self._standby and rule in self._standby_rules():
-                origin = standby_source(self._standby, record, self._last_source())
-            sources = sources_of(rule, own, origin, leads, list(peers))
-            if not sources and not leads:
+        for rule in list(self._rules):
+            sources = sources_of(rule, own, leader, leads, list(peers))
+            if not sources and (rule.until_moved or is_next):
+                self._rules.remove(rule)
+            elif not sources and not leads:
                 text = f"{leader} leads now" if leader not in (None, own) else "no node leads yet"
                 since = idle[rule.name].since if rule.name in idle else time.time()
                 self._idle[rule.name] = Failure("leader", text, since)

@@ -21,6 +21,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 withoutWaiting();
 
 const NO_ROOM = "data/games/canonical_a.db: 9.0 GiB more would pass the cap";
+const ELO = "data/unified_elo.db";
 let stack: SimulatedStack;
 /** The hosts that were asked to fetch, each with the daemons that had restarted by then. */
 let fetches: string[];
@@ -49,8 +50,9 @@ it.each([undefined, { host: "h3", games: false }])(
     expect((await stack.preview()).said).not.toContain("stay behind");
     expect((await stack.up()).recap.light).toBe("green");
     expect([fetches, flagged()]).toEqual([["h2"], ["h2"]]);
-    const games = { files: ["data/games/canonical_*.db"] };
-    expect(rulesOf("h2")).toMatchObject({ former: ["h1"], games });
+    const loneGames = ["data/collected/**", "data/games/synced/**", "data/selfplay/**"];
+    const games = { files: ["data/games/canonical_*.db", ...loneGames] };
+    expect(rulesOf("h2")).toMatchObject({ former: ["h1"], games, loneGames });
   },
 );
 
@@ -64,6 +66,24 @@ it("is held in every run while something does not fit, until --leave-data", asyn
   expect(flagged()).toEqual(["h1"]);
   expect((await stack.up({ P2P_LEAVE_DATA: "true" })).said).toContain(`has arrived: ${NO_ROOM}`);
   expect([fetches.length, flagged()]).toEqual([3, ["h2"]]);
+});
+
+it("leaves both hosts of a held move the rules of their earlier role", async () => {
+  const copiesOf = (name: string) =>
+    (
+      JSON.parse(stack.hosts.host(name).text(RULES) ?? "") as {
+        rules: { name: string; untilMoved?: true }[];
+      }
+    ).rules.flatMap((rule) => (rule.untilMoved ? rule.name : []));
+  stack.settings["ringrift"] = true;
+  fetch = () => NO_ROOM;
+  await stack.up();
+  expect(["h1", "h2", "h3"].map(copiesOf)).toEqual([
+    ["candidates", "games"],
+    ["promoted-models", "training-files"],
+    [],
+  ]);
+  expect(rulesOf("h1")).toMatchObject({ lasting: expect.arrayContaining([ELO]) as unknown });
 });
 
 it("is not held by a leader that stops during the fetch", async () => {

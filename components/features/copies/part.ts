@@ -56,18 +56,29 @@ function renderRule(host: Receiver, name: string, rule: CopyRule) {
   };
 }
 
-/** Renders a host's copies.json, or null if it receives nothing. A leader needs the standby's rules for a move. */
+/**
+ * Renders a host's copies.json, or null if it receives nothing. A leader needs the standby's rules for a move. A move may
+ * be held, so both of its hosts also keep the rules of their earlier role.
+ */
 export function renderRules(
   host: Receiver,
   rules: CopyRules,
   standby?: StandbyRules,
 ): string | null {
+  const former = standby?.former ?? [];
+  const hasMoved = host.coordinator ? former.length > 0 : former.includes(host.name);
+  const earlier = { ...host, coordinator: !host.coordinator };
+  const applies = (role: Receiver, rule: CopyRule): boolean =>
+    receives(role, rule) || receivesWithGpu(role, rule);
   const own = Object.entries(rules)
-    .filter(([, rule]) => receives(host, rule) || receivesWithGpu(host, rule))
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, rule]) => renderRule(host, name, rule));
+    .flatMap(([name, rule]) => {
+      if (applies(host, rule)) return [renderRule(host, name, rule)];
+      if (!hasMoved || !applies(earlier, rule)) return [];
+      return [{ ...renderRule(earlier, name, rule), untilMoved: true }];
+    });
   const needsStandbyRules =
-    standby !== undefined && (host.coordinator || host.name === standby.host);
+    standby !== undefined && (host.coordinator || hasMoved || host.name === standby.host);
   if (own.length === 0 && !needsStandbyRules) return null;
   return `${JSON.stringify({ rules: own, ...(needsStandbyRules ? { standby } : {}) }, null, 2)}\n`;
 }

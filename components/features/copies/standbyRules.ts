@@ -12,7 +12,7 @@ import {
   WITHOUT_STANDBY,
 } from "../../fleet/settings/features/standby";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
-import { STANDBY_FILES } from "../../ringrift/copies";
+import { LONE_GAMES, STANDBY_FILES } from "../../ringrift/copies";
 
 const EXCLUDE = [...STANDBY_FILES.exclude, "data/standby/**"];
 const ANY_SIZE = 2 ** 40;
@@ -28,7 +28,7 @@ export function standbyRules(settings: StandbySettings, former: readonly string[
   const files = [...databases, ...STANDBY_FILES.files, ...settings.files];
   const games = {
     name: "standby_games",
-    files: STANDBY_FILES.games,
+    files: STANDBY_FILES.games as readonly string[],
     exclude: EXCLUDE,
     // Each change costs the leader a snapshot of many gigabytes.
     interval: Math.min(86_400, 60 * interval),
@@ -52,13 +52,21 @@ export function successorRules(
   settings: StandbySettings | null,
   former: readonly string[],
 ): StandbyRules {
-  return standbyRules(
+  const { games, ...rules } = standbyRules(
     { ...(settings ?? WITHOUT_STANDBY), games: true, maxDatabase: ANY_SIZE },
     former,
   );
+  return {
+    ...rules,
+    games: games && { ...games, files: [...games.files, ...LONE_GAMES] },
+    loneGames: LONE_GAMES,
+  };
 }
 
-/** Returns the rules of the leader or the standby, and undefined for any other host. */
+/**
+ * Returns the rules of the leader or the standby, and undefined for any other host. A former leader keeps them, because
+ * it goes on leading if the move is held.
+ */
 export function dataRulesOf(
   name: string,
   standby: Standby | null,
@@ -67,7 +75,8 @@ export function dataRulesOf(
   plan: Pick<FleetPlan, "coordinator" | "failover">,
 ): StandbyRules | undefined {
   const [leads, isStandby] = [name === plan.coordinator, name === standby?.host];
-  if (!leads && !isStandby) return undefined;
+  const mayLead = leads || former.includes(name);
+  if (!mayLead && !isStandby) return undefined;
   // The leader's rules do not name a chosen standby, or each change would outdate the folder of a Mac.
   const host = standby && (isStandby || !standby.isChosen) ? standby.host : null;
   const settings = config.standby && { ...config.standby, host };
@@ -80,11 +89,13 @@ export function dataRulesOf(
   return {
     ...rules,
     ...(isStandby && { isChosen: true }),
-    ...(leads && config.failover && { hasFailover: true }),
+    ...(mayLead && config.failover && { hasFailover: true }),
   };
 }
 
 export type StandbyRules = ReturnType<typeof standbyRules> & {
+  /** These patterns of `games` come last in a move, and never hold it. No standby keeps them. */
+  readonly loneGames?: readonly string[];
   /** This host is the standby by a run's choice, so it keeps games only where they cost it no jobs. */
   readonly isChosen?: true;
   /** A chosen standby may replace this leader without a person. */

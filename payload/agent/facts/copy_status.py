@@ -172,7 +172,7 @@ def _overdue_summary(folder: str, now: float) -> dict[str, object]:
 def _is_leader(folder: str, node: str) -> bool:
     try:
         record = read(folder + "/state/leader.json")
-        return bool(record["confirmed"] and record["leader"]["node"] == node)
+        return bool(record["leader" if record["confirmed"] else "predecessor"]["node"] == node)
     except (OSError, ValueError, KeyError, TypeError):
         return False
 

@@ -29,9 +29,9 @@ class LeaderQueue:
         self._server_of = server_of
 
     def leader(self) -> str:
-        """Returns the assigned leader's name, which is empty if none is known."""
+        """Returns the name of the leader that does the work, which is empty if none is known."""
         record = leader_record.load(self._fleet.state)
-        assigned = record.leader if record else self._fleet.settings.leader
+        assigned = (record.acting or record.leader) if record else self._fleet.settings.leader
         return str(assigned.node) if assigned else ""
 
     def credentials(self, lines: list[bytes]) -> list[str]:

@@ -38,6 +38,16 @@ class Record(NamedTuple):
     # This is set while `leader` comes only from a poll of the workers (worker_poll.py). It holds
     # the earlier assignment, so that a voter's answer can undo a wrong result of that poll.
     before_poll: Assignment | None = None
+    # While `leader` is unconfirmed, this is the last leader that was confirmed, if one is known.
+    predecessor: Assignment | None = None
+
+    @property
+    def acting(self) -> Assignment | None:
+        """Returns the leader that does the work. During a move, that is still the old one."""
+        return self.leader if self.confirmed else self.predecessor
+
+    def confirm(self) -> Record:
+        return self._replace(confirmed=True, predecessor=None)
 
     def without_poll_result(self) -> Record:
         """Returns what the host knows from its list of nodes and from voters."""
@@ -75,15 +85,15 @@ def after_deployment(record: Record | None, deployed: Assignment, own_name: str)
         return updated if deployed.node == own_name else with_poll_result(updated, record.leader)
     known = record.leader
     if known.node == deployed.node:
-        return Record(
-            known._replace(term=max(known.term, deployed.term)), record.confirmed, deployed
-        )
+        leader = known._replace(term=max(known.term, deployed.term))
+        return record._replace(leader=leader, deployed=deployed)
     # A deposed leader stays deposed unless it is itself chosen again. Its release may still have
     # the flag, so an unconfirmed record would let it start as a second leader.
     if record.deposes(own_name) and record.deployed.node == own_name != deployed.node:
         return record._replace(deployed=deployed)
     # Always raise the term: a Pulumi stack with new or restored state may assign too low a one.
-    return Record(deployed._replace(term=max(deployed.term, known.term + 1)), False, deployed)
+    leader = deployed._replace(term=max(deployed.term, known.term + 1))
+    return Record(leader, False, deployed, predecessor=record.acting)
 
 
 def after_hearing(record: Record, heard: Assignment, confirmed: bool, own_name: str) -> Record:
@@ -98,13 +108,23 @@ def after_hearing(record: Record, heard: Assignment, confirmed: bool, own_name: 
     # this host's list of nodes, and is not older than that list.
     is_listed = own_name != heard.node == known.node == record.deployed.node
     if heard == known or (is_listed and record.deployed.term <= heard.term < known.term):
-        return record._replace(confirmed=record.confirmed or confirmed)
+        return record.confirm() if confirmed else record
     # Ignore an unconfirmed new leader: its move may stop halfway, and then nobody would lead.
     is_credible = confirmed or heard.node in (known.node, own_name)
     if heard.term <= known.term or not is_credible:
         return record
-    was_confirmed = record.confirmed and heard.node == known.node
-    return Record(heard, confirmed or was_confirmed, record.deployed)
+    if confirmed or (record.confirmed and heard.node == known.node):
+        return Record(heard, True, record.deployed)
+    return Record(heard, False, record.deployed, predecessor=record.acting)
+
+
+def with_predecessor(record: Record, other: Assignment | None) -> Record:
+    """Returns the record with another predecessor, if that one has led later."""
+    known = record.predecessor
+    if other is None or record.confirmed:
+        return record
+    is_later = known is None or (known.term < other.term and known.node != other.node)
+    return record._replace(predecessor=other) if is_later else record
 
 
 def with_poll_result(record: Record, successor: Assignment) -> Record:
@@ -152,7 +172,8 @@ def load(state: str) -> Record | None:
     if leader is None or deployed is None:
         return None
     before_poll = parse_assignment(stored.get("beforeHearsay"))
-    return Record(leader, stored.get("confirmed") is True, deployed, before_poll)
+    predecessor = parse_assignment(stored.get("predecessor"))
+    return Record(leader, stored.get("confirmed") is True, deployed, before_poll, predecessor)
 
 
 def encode(record: Record) -> bytes:
@@ -163,4 +184,6 @@ def encode(record: Record) -> bytes:
     }
     if record.before_poll:
         stored["beforeHearsay"] = record.before_poll._asdict()
+    if record.predecessor:
+        stored["predecessor"] = record.predecessor._asdict()
     return json.dumps(stored).encode() + b"\n"

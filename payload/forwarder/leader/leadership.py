@@ -73,10 +73,13 @@ class Leadership:
             return {}
         leader, confirmed = self._record.leader, self._record.confirmed
         is_unstarted = leader.node == self._own_name and not confirmed
+        # A host that joins during a move has no other way to learn who still leads.
+        predecessor = self._record.predecessor
+        more = {"predecessor": predecessor._asdict()} if predecessor else {}
         # `confirmed: false` from a new leader is a promise to wait. Omit it if it cannot be kept.
         if is_unstarted and not (asker and self._hold and self._hold.promise(asker)):
-            return {"leader": leader._asdict()}
-        return {"leader": {**leader._asdict(), "confirmed": confirmed}}
+            return {"leader": leader._asdict(), **more}
+        return {"leader": {**leader._asdict(), "confirmed": confirmed}, **more}
 
     def hear(self, peer: str, body: bytes, is_voter: bool, took: float = 0.0) -> None:
         """Handles a peer's ping response. `took` is the round-trip time in seconds."""
@@ -104,6 +107,11 @@ class Leadership:
             self._peer_named_leader = True
             self._record = leader_record.after_hearing(
                 self._record, heard, confirmed is True, self._own_name
+            )
+            # A voter that has not got the new list yet names the old leader as the present one.
+            named = leader_record.parse_assignment(answer.get("predecessor"))
+            self._record = leader_record.with_predecessor(
+                self._record, heard if confirmed is True else named
             )
 
     def _hear_worker(self, worker: str, heard: Assignment | None, confirmed: bool) -> None:
@@ -134,7 +142,11 @@ class Leadership:
         pid = leading_daemon_pid(self._state)
         self._leads = pid is not None
         if self._leads and record.leader.node == own_name:
-            record = record._replace(confirmed=True)
+            record = record.confirm()
+        elif self._leads and record.acting is None:
+            # An earlier version has recorded the move, without the leader before it.
+            own = Assignment(own_name, max(1, tenure.led(self._state)))
+            record = leader_record.with_predecessor(record, own)
         if self._record is None or self._record.deployed != deployed:
             # Earlier answers were compared with another assignment.
             self._poll = WorkerPoll()

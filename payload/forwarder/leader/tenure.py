@@ -96,9 +96,9 @@ def has_data(state: str, node: str) -> bool:
 def leads_with_data(state: str, node: str) -> bool:
     """Until its restore has ended, a new leader has older files than its workers."""
     record = leader_record.load(state)
-    return bool(record and record.confirmed and record.leader.node == node) and has_data(
-        state, node
-    )
+    if record is None or record.acting is None or record.acting.node != node:
+        return False
+    return has_data(state, node) if record.confirmed else led(state) >= record.acting.term
 
 
 def tenure_of(state: str, node: str) -> Tenure:

@@ -64,7 +64,11 @@ class Start(unittest.TestCase):
         reasons = ["/data is not mounted", None]
         schedule = mock.Mock(side_effect=lambda host: sys.exit(len(reasons)))
         others = mock.patch.multiple(
-            copier, Host=mock.Mock(), Schedule=schedule, signal=mock.Mock()
+            copier,
+            Host=mock.Mock(),
+            Schedule=schedule,
+            start_upkeep=mock.Mock(),
+            signal=mock.Mock(),
         )
         mounts = mock.patch.object(copier.mounts, "why_wait", lambda service: reasons.pop(0))
         with others, mounts, self.assertRaises(SystemExit) as started:

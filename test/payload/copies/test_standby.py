@@ -22,7 +22,6 @@ from copies import standby_move, standby_restore
 from copies.copy_host import Host
 from copies.copy_receipts import stamp_of
 from copies.copy_rules import CopyError, Rule, Standby
-from copies.copy_schedule import standby_source
 from copies.copy_source import Listing
 from copies.standby_job import StandbyJob
 from copies.standby_store import Database, Store, count_ratings, outdated
@@ -170,11 +169,6 @@ class Passes(OnStandby):
         self.assertEqual(self.one_pass(serving, elo=1), (None, 1))
         self.assertEqual(self.one_pass(serving, elo=0)[1], 1)
         self.assertEqual(count_ratings(good), 10)
-
-    def test_follows_the_old_leader_while_a_move_is_held(self):
-        new, moving = Assignment("n", 2), STANDBY._replace(former=["l"])
-        self.assertEqual(standby_source(moving, Record(new, False, new), "l"), "l")
-        self.assertEqual(standby_source(moving, Record(new, True, new), "l"), "n")
 
 
 class Restoring(OnStandby):

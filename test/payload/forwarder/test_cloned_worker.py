@@ -30,10 +30,11 @@ class Host:
         self.leadership.check(self.name, self.deployed)
 
     def hears(self, peer, answer, is_voter=True):
-        """Returns what this host then answers to pings."""
+        """Returns the leader that this host then names in its answers to pings."""
         self.leadership.hear(peer, json.dumps(answer).encode(), is_voter)
         self.leadership.check(self.name, self.deployed)
-        return self.leadership.for_ping("hub-1")
+        answer = self.leadership.for_ping("hub-1")
+        return {key: value for key, value in answer.items() if key == "leader"}
 
 
 class ClonedWorker(unittest.TestCase):
