@@ -56,6 +56,10 @@ class Host:
         """Returns the forwarder's record of the current leader, which peers also keep updated."""
         return leader_record.load(self.forwarder_state)
 
+    def acting_leader(self) -> leader_record.Assignment | None:
+        record = self.leader()
+        return record.acting if record else None
+
     def disk_percent(self) -> int:
         """Returns the disk usage, in percent, at which the daemon stops giving this node jobs."""
         values = []

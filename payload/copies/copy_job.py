@@ -260,7 +260,7 @@ class Job:
         max_bytes, too_large = self.quota.limit_for(entry, old_size)
         if entry.size > max_bytes:
             raise too_large
-        limit, needed = self.disk_limit(entry.path), self._needed_bytes(entry)
+        limit, needed = self._limit_for(entry, target), self._needed_bytes(entry)
         with reserve(self.host, target, limit, needed, max_bytes - entry.size) as growth:
             os.makedirs(folder, exist_ok=True)
             with staging(self.host.state, folder) as stage:
@@ -282,6 +282,9 @@ class Job:
 
     def _download(self, entry: Entry, max_bytes: int, temp_path: str, target: str) -> None:
         self._downloader.download(entry, max_bytes, temp_path, target)
+
+    def _limit_for(self, entry: Entry, target: str) -> Limit:
+        return self.disk_limit(entry.path)
 
     def _needed_bytes(self, entry: Entry) -> int:
         return entry.size

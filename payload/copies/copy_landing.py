@@ -40,7 +40,7 @@ def destination(access: Access, target_folder: str | None, path: str) -> str:
     folder = os.path.realpath(os.path.dirname(full))
     if not access.allows(os.path.dirname(full)):
         raise CopyError("error", "its folder here is behind a link that is not followed")
-    if target_folder is not None:
+    if target_folder:
         into, node = os.path.split(os.path.join(access.service, target_folder))
         if folder != os.path.dirname(os.path.join(os.path.realpath(into), node, path)):
             raise CopyError("error", f"there is a link in {target_folder}")

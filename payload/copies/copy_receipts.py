@@ -77,10 +77,23 @@ def load_current(
     }
 
 
+def files_from_leaders(service: str) -> list[str]:
+    return glob.glob(f"{glob.escape(service)}/{FROM_LEADER}/*.json")
+
+
+def forget_terms_above(service: str, term: int) -> None:
+    """Gives term 0 to the files that came in a higher term, which was another installation's."""
+    for file in files_from_leaders(service):
+        receipts = load(file)
+        lowered = {path: one._replace(term=0) for path, one in receipts.items() if one.term > term}
+        if lowered:
+            data_marks.write(file, {**receipts, **lowered})
+
+
 def received_positions(service: str) -> dict[str, Position]:
     """Returns the Position of each file that came from a leader and has not changed since."""
     found: dict[str, Position] = {}
-    for file in glob.glob(f"{glob.escape(service)}/{FROM_LEADER}/*.json"):
+    for file in files_from_leaders(service):
         for path, one in load(file).items():
             if one.stamp == stamp_of(os.path.join(service, path)):
                 found[path] = max(found.get(path, Position()), Position(one.term, one.order))

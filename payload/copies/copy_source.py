@@ -61,6 +61,9 @@ class Listing(NamedTuple):
     is_accepted: bool = False
     inherited: tuple[str, ...] = ()  # The source took these paths over from earlier leaders.
     ids: list[str] | None = None  # The IDs of the source's data set; older versions send none.
+    # The source has led in this term of the present installation, whatever term its data has.
+    term_here: int | None = None
+    next_after: str | None = None  # If set, a further page begins after this path.
 
 
 def parse_listing(text: bytes, patterns: Patterns) -> Listing:
@@ -73,6 +76,7 @@ def parse_listing(text: bytes, patterns: Patterns) -> Listing:
         led, serves, stopped = answer.get("tenure", Tenure())
         tenure = Tenure(int(led), serves is True, stopped is True)
         order, loss = int(answer.get("order", 0)), answer.get("loss") and str(answer["loss"])
+        term_here = int(answer["termHere"]) if "termHere" in answer else None
         inherited = tuple(filter(patterns.matches, map(str, answer.get("inherited", []))))
     except (ValueError, KeyError, TypeError, OverflowError, RecursionError) as error:
         raise CopyError("error", "its list of files cannot be read") from error
@@ -88,7 +92,9 @@ def parse_listing(text: bytes, patterns: Patterns) -> Listing:
     unique = sorted({entry.path: entry for entry in entries}.values())
     is_accepted = answer.get("isAccepted") is True
     ids = None if answer.get("ids") is None else data_marks.parse_ids(answer["ids"])
-    return Listing(leads, unique, problems, tenure, order, loss, is_accepted, inherited, ids)
+    listing = Listing(leads, unique, problems, tenure, order, loss, is_accepted, inherited, ids)
+    next_after = entries[-1].path if entries and answer.get("hasMore") is True else None
+    return listing._replace(term_here=term_here, next_after=next_after)
 
 
 def failure_in(output: str, code: int) -> CopyError | SourceBusy:
@@ -111,11 +117,17 @@ class Source:
         self.name, self.address = name, address
         self._ssh = os.path.join(host.folder, "bin", "ssh")
         self._state = host.state
+        self.deadline = float("inf")  # A transfer is ended at this time of the monotonic clock.
 
     def list_files(self, rule: Rule, report: object = None) -> Listing:
         """Lists the source's files that match a rule. Raises CopyError and SourceBusy."""
         channel = Channel(*self.address, "/.p2p/transfers/list")
-        wanted = {"files": rule.files, "exclude": rule.exclude, "standby": report}
+        wanted = {
+            "files": rule.files,
+            "exclude": rule.exclude,
+            "standby": report,
+            "after": rule.after,
+        }
         request = json.dumps(wanted).encode()
         text, deadline = bytearray(), time.monotonic() + LISTING_SECONDS
         try:
@@ -175,7 +187,7 @@ class Source:
             )
             self.running.add(process.pid)
             try:
-                code = wait_while_progressing(process, folder, seconds)
+                code = wait_while_progressing(process, folder, seconds, self.deadline)
             finally:
                 end_group(process.pid)
                 process.wait()
@@ -197,12 +209,16 @@ def progress_of(pid: int, folder: str) -> list[object]:
     return counters
 
 
-def wait_while_progressing(process: subprocess.Popen[bytes], folder: str, seconds: float) -> int:
+def wait_while_progressing(
+    process: subprocess.Popen[bytes], folder: str, seconds: float, deadline: float = float("inf")
+) -> int:
     """Returns rsync's exit code. Raises CopyError once it has made no progress for `seconds`."""
     seen, since = None, time.monotonic()
     while time.monotonic() - since < seconds:
         with contextlib.suppress(subprocess.TimeoutExpired):
-            return process.wait(PROGRESS_POLL_SECONDS)
+            return process.wait(min(PROGRESS_POLL_SECONDS, deadline - time.monotonic()))
+        if time.monotonic() >= deadline:
+            raise CopyError("unreachable", "there was no time for it")
         progress = progress_of(process.pid, folder)
         if progress != seen:
             seen, since = progress, time.monotonic()

@@ -66,12 +66,21 @@ def space_below_cap(path: str) -> int:
     return total * CAP_PERCENT // 100 - (total - available)
 
 
+def space_above_reserve(path: str) -> int:
+    total, _, available = disk_usage(path)
+    return available - reserve_of(total)
+
+
+def reserve_of(total: int) -> int:
+    return min(RESERVE, total // 20)
+
+
 def bounds(host: Host, path: str, limit: Limit) -> Iterator[tuple[int, str]]:
     """Yields the bytes left under each threshold, with a text that explains exceeding it."""
     total, used, available = disk_usage(path)
     disk = f"the disk of {host.name}"
     if limit is Limit.FREE_SPACE:
-        free = min(RESERVE, total // 20)
+        free = reserve_of(total)
         yield available - free, f"leave less than {size_text(free)} free on {disk}; free some space"
         return
     if limit is not Limit.JOBS:

@@ -6,16 +6,22 @@ import contextlib
 import os
 import stat
 import subprocess
+from typing import Iterator
 
 LSOF = "/usr/sbin/lsof"
 
 
 def is_open(path: str, for_writing: bool = False) -> bool:
+    return any(holders(path, for_writing))
+
+
+def holders(path: str, for_writing: bool = False) -> Iterator[int]:
+    """Yields the IDs of the other processes that have a file open."""
     real = os.path.realpath(path)
     if not os.path.isdir("/proc/self/fd"):
-        return is_open_by_lsof(real, for_writing)
+        return holders_by_lsof(real, for_writing)
     others = (pid for pid in os.listdir("/proc") if pid.isdigit() and int(pid) != os.getpid())
-    return any(holds(pid, real, for_writing) for pid in others)
+    return (int(pid) for pid in others if holds(pid, real, for_writing))
 
 
 def holds(pid: str, real: str, for_writing: bool) -> bool:
@@ -33,8 +39,11 @@ def holds(pid: str, real: str, for_writing: bool) -> bool:
     return False
 
 
-def is_open_by_lsof(real: str, for_writing: bool) -> bool:
-    """Asks lsof, on macOS. The lines `au` and `aw` stand for descriptors that may write."""
+def holders_by_lsof(real: str, for_writing: bool) -> Iterator[int]:
+    """Asks lsof, on macOS. A line `pPID` begins a process; `au` and `aw` mean that it may write."""
     command = [LSOF, "-w", "-Fa", "-p", f"^{os.getpid()}", "--", real]
-    lines = subprocess.run(command, capture_output=True, check=False).stdout.split()
-    return b"au" in lines or b"aw" in lines if for_writing else bool(lines)
+    output = subprocess.run(command, capture_output=True, check=False).stdout
+    for process in (b"\n" + output).split(b"\np")[1:]:
+        pid, *lines = process.split()
+        if not for_writing or b"au" in lines or b"aw" in lines:
+            yield int(pid)

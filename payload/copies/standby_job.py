@@ -29,6 +29,7 @@ from copies.copy_receipts import stamp_of
 from copies.copy_rules import WHOLE_SOURCE, CopyError, SourceBusy, Standby
 from copies.copy_source import Listing, Source
 from copies.copy_space import Limit, exceeded_job_limit, free_space
+from copies.move_terms import is_last_leader, renumber
 from copies.standby_manifest import Manifest
 from copies.standby_retention import TRAINING_FILES, has_halved
 from copies.standby_room import make_room, return_below_mark
@@ -80,6 +81,9 @@ class StandbyJob(StoreJob):
     def check_listing(self, listing: Listing) -> Listing:
         if listing.loss and not listing.tenure.serves:
             raise CopyError("emptied", f"it has lost its data: {listing.loss}")
+        name, (term, serves, _) = self.source.name, listing.tenure
+        if not self.is_move and is_last_leader(self.host, name, serves):
+            renumber(self.host, self.store(), name, term)
         return super().check_listing(listing)
 
     def _find_local_copy(self, access: Access, entry: Entry, local_path: str) -> str | None:
@@ -100,6 +104,7 @@ class StandbyJob(StoreJob):
         """Syncs once, under the caller's lock. Returns False if the next sync is due at once."""
         began, old_failures, previous_listing_at = time.time(), dict(self.failures), self.checked_at
         pending = self.compare()
+        store.load()  # The listing may have had the copy's term renumbered.
         on_time, checked_dbs = True, None
         # compare() advances `checked_at` only if the leader has sent a usable file listing.
         if self.checked_at != previous_listing_at:

@@ -13,28 +13,30 @@ import contextlib
 import fcntl
 import os
 import time
-from typing import Callable, Iterator, NamedTuple
+from typing import Iterator, NamedTuple
 
 from agent.facts import standby_coverage
 from copies.copy_host import Host
-from copies.copy_rules import WHOLE_SOURCE, CopyError, SourceBusy, Standby
+from copies.copy_rules import CopyError, SourceBusy, Standby
 from copies.copy_source import Source
+from copies.copy_space import space_above_reserve, space_below_cap
 from copies.copy_staging import sweep
-from copies.games_job import GamesJob
-from copies.standby_job import StandbyJob
+from copies.lone_games import fetch_lone_games
+from copies.move_checks import obstacles, open_databases, room_for_last_copy
+from copies.move_sync import BUSY, fetch_all, fetch_last
+from copies.move_terms import is_last_leader, renumber
 from copies.standby_restore import Restore
 from copies.standby_store import Store
-from copies.store_job import StoreJob
 from forwarder.leader import tenure
 from forwarder.transfers import data_marks
-from forwarder.transfers.transfer_listing import QUIET_SECONDS
 
-# The old leader has ANSWER_SECONDS to respond, and then STOP_SECONDS to step down.
-ANSWER_SECONDS, STOP_SECONDS = 15, 90
-LOCK_SECONDS, GAMES_SECONDS = 20, 180
-ATTEMPTS = 3
-# The old leader itself has no sound version of such a file, so it does not hold a move.
-LOST_AT_SOURCE = ("emptied", "damaged")
+# The old leader has ANSWER_SECONDS to respond, and then STOP_SECONDS to step down. One that says
+# that it is busy gets BUSY_FACTOR times as long to respond.
+ANSWER_SECONDS, BUSY_FACTOR, STOP_SECONDS = 15, 4, 90
+LOCK_SECONDS = 20
+# Nobody leads while the last lone games are copied. They also end this long after the restore has
+# begun, well before the run stops waiting for it.
+LONE_SECONDS, LATEST_END_SECONDS = 60, 400
 # A restore's report names at most this many files that the old leader had deleted.
 MAX_VANISHED = 100
 
@@ -42,6 +44,12 @@ MAX_VANISHED = 100
 class OldLeader(NamedTuple):
     source: Source
     tenure: tenure.Tenure
+    term_here: int | None = None  # Its last term in this installation. Older versions send none.
+    trouble: str | None = None  # It has answered, but with this in place of its tenure.
+
+    @property
+    def own_term(self) -> int:
+        return self.tenure.led if self.term_here is None else self.term_here
 
 
 @contextlib.contextmanager
@@ -53,58 +61,47 @@ def moving(host: Host) -> Iterator[None]:
 
 
 def query_node(host: Host, standby: Standby, name: str) -> OldLeader | None:
+    """Returns None for a node that does not answer."""
     peers = host.peers()
     if name not in peers:
         return None
     source = Source(host, name, peers[name])
     try:
-        return OldLeader(source, source.list_files(standby.rule._replace(files=[])).tenure)
-    except (CopyError, SourceBusy):
-        return None
+        listing = source.list_files(standby.rule._replace(files=[]))
+    except SourceBusy:
+        return OldLeader(source, tenure.Tenure(), trouble=BUSY)
+    except CopyError as error:
+        is_silent = error.kind == "unreachable"
+        return None if is_silent else OldLeader(source, tenure.Tenure(), trouble=str(error))
+    return OldLeader(source, listing.tenure, listing.term_here)
 
 
 def latest_leader(
     host: Host, standby: Standby, names: list[str], min_term: int
 ) -> OldLeader | None:
     """Returns the reachable node with the newest data, if its term is at least `min_term`."""
-    deadline = time.monotonic() + ANSWER_SECONDS
-    unanswered = set(names) & set(host.peers())
-    answers: list[OldLeader] = []
+    began, unanswered = time.monotonic(), set(names) & set(host.peers())
+    answers: dict[str, OldLeader] = {}
     while True:
-        answers += filter(None, [query_node(host, standby, name) for name in sorted(unanswered)])
-        unanswered -= {one.source.name for one in answers}
-        if not unanswered or time.monotonic() > deadline:
-            current = [one for one in answers if one.tenure.led >= min_term]
-            return max(current, key=lambda one: one.tenure.led) if current else None
-        time.sleep(1)
-
-
-def sync_with_retries(job: StoreJob, sync: Callable[[], object]) -> list[str]:
-    """Syncs with a few retries, and returns the errors of the files that could still arrive."""
-    for _ in range(ATTEMPTS):
-        try:
-            sync()
-        except SourceBusy:
-            job.record_failure(
-                WHOLE_SOURCE, CopyError("unreachable", "it is busy with other copies")
-            )
-        failed = [one for _, one in sorted(job.failures.items()) if one.kind not in LOST_AT_SOURCE]
-        if all(one.kind in ("disk", "size") for one in failed):
+        for name in sorted(unanswered):
+            if found := query_node(host, standby, name):
+                answers[name] = found
+        unanswered -= {name for name, one in answers.items() if not one.trouble}
+        factor = BUSY_FACTOR if any(one.trouble == BUSY for one in answers.values()) else 1
+        if not unanswered or time.monotonic() - began > ANSWER_SECONDS * factor:
             break
-        time.sleep(QUIET_SECONDS)
-    return [one.error for one in failed]
-
-
-def fetch_all(host: Host, standby: Standby, source: Source, store: Store) -> list[str]:
-    """Copies the data and the games, however long that takes. Returns what has not arrived."""
-    job = StandbyJob(host, standby, source, is_move=True)
-    errors = sync_with_retries(job, lambda: job.run_locked(store))
-    if any(one.kind == "emptied" for one in job.failures.values()):
-        return []
-    if standby.games:
-        games = GamesJob(host, standby.games, source, is_move=True)
-        errors += sync_with_retries(games, lambda: games.run(float("inf")))
-    return errors
+        time.sleep(1)
+    # A host that was chosen but never led may still have a high term of an earlier installation.
+    has_choice = len(set(names)) > 1 or (min_term > 0 and tenure.led(host.forwarder_state) > 0)
+    current = [
+        one
+        for one in answers.values()
+        if not one.trouble and one.tenure.led >= min_term and (one.own_term or not has_choice)
+    ]
+    best = max(current, key=lambda one: (one.own_term, one.tenure.led), default=None)
+    # A node in trouble may have newer data, unless another still leads, or has the expected term.
+    is_certain = best is not None and (best.tenure.serves or min_term > 0)
+    return best if is_certain else next((one for one in answers.values() if one.trouble), best)
 
 
 def prefetch(host: Host, standby: Standby, old: str | None) -> str | None:
@@ -113,24 +110,54 @@ def prefetch(host: Host, standby: Standby, old: str | None) -> str | None:
     `old` is a leader that the caller has seen alive. Without it, the former leaders are asked, and
     one that does not answer holds nothing.
     """
-    store = Store(host.access().service)
     silence = old and f"{old} does not answer {host.name}, or its forwarder is too old for copies"
     found = latest_leader(host, standby, [old] if old else standby.former, 0)
     if found is None:
         return silence
-    if found.tenure.led <= host.marks().term or found.tenure.led < store.term:
-        return None
+    name, store, acting = found.source.name, Store(host.access().service), host.acting_leader()
+    if found.trouble:
+        return f"{name} gives no list of its files: {found.trouble}"
     sweep(host.state)
     with store.locked():
+        # A host that has just been installed knows of no leader before this one.
+        is_only_leader = acting is None and found.tenure.serves
+        if is_only_leader or is_last_leader(host, name, found.tenure.serves, found.own_term):
+            renumber(host, store, name, found.tenure.led)
+        if found.tenure.led <= host.marks().term or found.tenure.led < store.term:
+            is_live = found.tenure.serves or (bool(old) and not found.tenure.led)
+            has_moved = acting is not None and acting.node == host.name
+            return why_nothing_comes(host, store, found) if is_live and not has_moved else None
         errors = fetch_all(host, standby, found.source, store)
+        if not errors and (store.has_loss or store.term != found.tenure.led):
+            # The leader has lost its data, so this move is the remedy.
+            return None
+        errors = errors or obstacles(host, standby, store)
+    if not errors and standby.lone_games and found.tenure.serves:
+        above_cap = space_above_reserve(store.folder) - space_below_cap(store.folder)
+        spare = max(0, room_for_last_copy(standby, store) - above_cap)
+        fetch_lone_games(host, standby.lone_games, found.source, float("inf"), spare)
+        # That may have taken hours, in which somebody may have opened a database.
+        with store.locked():
+            errors = open_databases(host, Restore(host, standby, store, host.marks().term))
     if not errors:
         return None
-    # The copy may have taken hours. If the old leader has stopped since, a hold would leave none.
-    now = latest_leader(host, standby, [found.source.name], 0)
+    # If the old leader has stopped during the copy, a hold would leave no leader.
+    now = latest_leader(host, standby, [name], 0)
     if now is None:
         return silence
     more = f" ({len(errors) - 1} more did not arrive)" if len(errors) > 1 else ""
-    return errors[0] + more if now.tenure.serves else None
+    return errors[0] + more if now.tenure.serves or now.trouble else None
+
+
+def why_nothing_comes(host: Host, store: Store, old: OldLeader) -> str:
+    name, term = old.source.name, old.tenure.led
+    if not term:
+        return f"{name} has not recorded yet that it leads, so it would give none of its data"
+    what = store.folder if store.term > term else f"the data of {host.name}"
+    return (
+        f"nothing would be copied from {name}, because it leads in term {term}, and {what} is of"
+        f" term {max(store.term, host.marks().term)}; --leave-data keeps that data"
+    )
 
 
 def final_sync(host: Host, standby: Standby, store: Store, old: OldLeader) -> list[str]:
@@ -142,29 +169,18 @@ def final_sync(host: Host, standby: Standby, store: Store, old: OldLeader) -> li
     while not old.tenure.stopped and time.monotonic() < deadline:
         time.sleep(0.5)
         old = query_node(host, standby, name) or old
-    job = StandbyJob(host, standby, old.source, is_move=True)
-    sync_with_retries(job, lambda: job.run_locked(store))
-    problems = [one.error for _, one in sorted(job.failures.items())]
-    if not old.tenure.stopped:
+    problems = fetch_last(host, standby, old.source, store)
+    if old.trouble:
+        problems.append(f"{name} has not said whether it has stopped: {old.trouble}")
+    elif not old.tenure.stopped:
         problems.append(f"{name} had not stopped after {STOP_SECONDS} s")
-    return problems + last_games(host, standby, old.source)
-
-
-def last_games(host: Host, standby: Standby, source: Source) -> list[str]:
-    """Copies the games that there is time for, and returns the errors for the others."""
-    if standby.games is None:
-        return []
-    job = GamesJob(host, standby.games, source, is_move=True)
-    with contextlib.suppress(SourceBusy):
-        if job.run(time.monotonic() + GAMES_SECONDS):
-            return [one.error for one in job.failures.values()]
-    return ["there was no time for all games"]
+    return problems
 
 
 def take_over(host: Host, standby: Standby, term: int) -> None:
     """Fetches and restores the data for a term. If this raises, the host must not lead."""
     store, marks = Store(host.access().service), host.marks()
-    own_term = marks.term
+    own_term, latest_end = marks.term, time.monotonic() + LATEST_END_SECONDS
     sweep(host.state)
     with store.locked(LOCK_SECONDS):
         is_newer = store.is_newer_than(own_term)
@@ -172,8 +188,8 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         old = latest_leader(host, standby, names, max(own_term + 1, store.term))
         problems = final_sync(host, standby, store, old) if old else []
         report: dict[str, object] = {}
-        # Without a standby, no copy was promised of a leader that does not answer.
-        expected = names if standby.host else []
+        # Without a standby, no copy was promised of a leader that has left the fleet.
+        expected = names if standby.host else [name for name in names if name in host.peers()]
         restorer = (
             Restore(host, standby, store, own_term) if store.is_newer_than(own_term) else None
         )
@@ -187,6 +203,9 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
             # If an earlier attempt was killed after its restore, reuse that attempt's report.
             earlier = data_marks.read(host.state + "/restore.json")
             report = earlier if earlier.get("term") == term else {}
+        if old and standby.lone_games:
+            seconds = min(LONE_SECONDS, latest_end - time.monotonic())
+            report["leftBehind"] = fetch_lone_games(host, standby.lone_games, old.source, seconds)
         # payload/agent/release/restore_watch.py reads this report.
         host.save("restore.json", {**report, "term": term, "at": time.time()})
         # Mark the live data with a higher term than the replica's, so that it is not restored again

@@ -45,7 +45,8 @@ class Restore:
         """`own_term` is the term in which this host last led, or 0 if it never has."""
         self._host, self._standby, self._store, self._own_term = host, standby, store, own_term
         self._service = host.access().service
-        self._has_led = host.marks().has_led
+        marks = host.marks()
+        self._has_led, self._has_own_data = marks.has_led, marks.has_led_with_data
         self._small_dbs = Patterns(standby.databases, [])
         self._permanent = Patterns(standby.permanent, [])
         self.own_games: dict[str, str] = {}  # Why each local game database was not replaced.
@@ -71,9 +72,9 @@ class Restore:
     def refusal(self) -> str | None:
         """Returns a reason not to restore, if the restore would lose local ratings, or None."""
         # Version 0.4.0 did not record its restores, so infer one from a store with only databases.
-        is_restored = self.manifest.confirmed_at is None and not self._own_term
+        is_restored = self.manifest.confirmed_at is None and not self._has_own_data
         is_restored = is_restored and all(map(self._small_dbs.matches, self.manifest.files))
-        if not is_restored and (not self._own_term or self.manifest.has_inherited):
+        if not is_restored and (not self._has_own_data or self.manifest.has_inherited):
             return None
         # If the replica was restored before, refuse when this host has gained ratings since.
         # Otherwise, the replica comes from a leader that started without this host's ratings:
@@ -86,6 +87,13 @@ class Restore:
                     if rows > database.rows if is_restored else has_halved(database.rows, rows):
                         return f"{path} has {rows} rows here, and {database.rows} in the copy"
         return None
+
+    def databases(self) -> list[str]:
+        """Returns the live databases that a restore may replace or delete."""
+        paths = sorted({*self.manifest.files, *self._files_to_delete()})
+        return [
+            one for one in paths if one.endswith(".db") and os.path.exists(self._live_path(one))
+        ]
 
     def run(self) -> None:
         """Installs the replica, and backs up what it replaces. Raises CopyError and OSError."""
@@ -128,7 +136,7 @@ class Restore:
     def _flag_if_doubtful(self, copy: str, path: str) -> None:
         """Records in `doubtful` a former leader's file that is newer or far larger than `copy`."""
         live = self._live_path(path)
-        if self._own_term and os.path.isfile(live) and not self._small_dbs.matches(path):
+        if self._has_own_data and os.path.isfile(live) and not self._small_dbs.matches(path):
             if os.path.getmtime(live) > os.path.getmtime(copy) or not may_replace(live, copy):
                 self.doubtful.append(path)
 

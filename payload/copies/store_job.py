@@ -16,10 +16,11 @@ from typing import Iterable
 from agent.facts.copy_records import Overdue
 from copies.copy_host import Host
 from copies.copy_job import Failure, Job
+from copies.copy_quota import counted_size
 from copies.copy_receipts import stamp_of
 from copies.copy_rules import CopyError, Rule
 from copies.copy_source import Listing, Source
-from copies.copy_space import Limit, space_below_cap
+from copies.copy_space import Limit, disk_usage, space_below_cap
 from copies.standby_lag import LagTracker
 from copies.standby_manifest import Manifest
 from copies.standby_retention import RetainedFile, purgeable
@@ -42,6 +43,7 @@ class StoreJob(Job):
         self.is_move = is_move
         self.max_pause = 0.0 if is_move else self.max_pause
         self._bytes_before_sync = 0
+        self._growth_left: int | None = None  # Only the last copy of a move has this allowance.
         self._retained: dict[int, list[RetainedFile]] = {}  # The trash's files, by their size.
         name = f"{rule.name}_move" if is_move else rule.name
         self._lag = LagTracker(f"{host.state}/behind-{name}.json", max_lag)
@@ -55,6 +57,15 @@ class StoreJob(Job):
 
     def disk_limit(self, path: str) -> Limit:
         return Limit.STANDBY
+
+    def allow_second_versions(self) -> None:
+        """
+        Lets a file's old and new version lie side by side above the cap. That is safe in the last
+        copy of a move, when no daemon runs whose clean-up would delete games. What stays may pass
+        the cap by one point.
+        """
+        folder = self.store().folder
+        self._growth_left = max(0, space_below_cap(folder) + disk_usage(folder)[0] // 100)
 
     def category_of(self, path: str) -> str:
         """Returns the category, such as "models", under which a file's status is reported."""
@@ -152,7 +163,16 @@ class StoreJob(Job):
                 # Making room would purge the trash, so first test that the source can take a
                 # snapshot. A comparison with any local file raises CopyError if it cannot.
                 self._downloader.has_same_checksum(entry, self.store().folder + "/.lock")
-        return super()._fetch(entry, target)
+        old_size = counted_size(target)
+        size = super()._fetch(entry, target)
+        if self._growth_left is not None:
+            self._growth_left = max(0, self._growth_left - (size - old_size))
+        return size
+
+    def _limit_for(self, entry: Entry, target: str) -> Limit:
+        growth = entry.size - counted_size(target)
+        is_allowed = self._growth_left is not None and growth <= self._growth_left
+        return Limit.FREE_SPACE if is_allowed else self.disk_limit(entry.path)
 
     def _download(self, entry: Entry, max_bytes: int, temp_path: str, target: str) -> None:
         with self._lag.transferring(entry.path, os.path.dirname(temp_path)):

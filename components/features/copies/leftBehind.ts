@@ -36,7 +36,9 @@ export function leftBehind(move: LeaderMove, facts: FleetFacts): string | undefi
   if (cause === undefined) return undefined;
   // The same run may name the next standby, so the new leader may have a copy without being named.
   const own = findCopy(to, facts);
-  const games = standby?.games === false ? "; games stay behind" : "";
+  const lone =
+    move.hasLeft || !facts.get(from) ? "; the games of departed workers stay behind" : "";
+  const games = standby?.games === false ? "; games stay behind" : lone;
   if (own) return `${cause}, so ${to} gets only what it has: ${describeCoverage(own)}${games}`;
   if (to === standby?.host)
     return `${cause}, so ${to} gets only its own copy, whose age is not known${games}`;

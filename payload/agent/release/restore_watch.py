@@ -40,7 +40,7 @@ def note(run: Run, since: float) -> None:
         if report["at"] >= since and "outcome" in report:
             for line in describe(**report).splitlines():
                 run.note(line)
-            if report["outcome"] != "last":
+            if report["outcome"] != "last" or report.get("leftBehind"):
                 run.more["lacksData"] = True
     except (OSError, ValueError, KeyError, TypeError):
         return
@@ -48,14 +48,16 @@ def note(run: Run, since: float) -> None:
 
 def describe(source: str, outcome: str, problems: list[str], **more: object) -> str:
     why = "; ".join(problems[:MAX_SHOWN])
+    left = more.get("leftBehind")
+    lone = f"\ngames that only {source} has stay on its disk: {left}" if left else ""
     if outcome == "none":
-        return f"{INCOMPLETE}nothing of {source} was restored: {why}"
+        return f"{INCOMPLETE}nothing of {source} was restored: {why}{lone}"
     extra = f"; the replaced files are in {more['replaced']}" if more["replaced"] else ""
     # Each detail gets its own line, because long notes are truncated.
     parts = more.get("parts")
     if outcome != "last" and parts and isinstance(parts, list):
         extra += f"\nthe restored copy: {standby_coverage.describe(parts)}"
-    extra += describe_vanished(more)
+    extra += lone + describe_vanished(more)
     extra += listing(more, "doubtful", "\nthese replaced files were newer or far larger here: {}")
     extra += listing(more, "linked", "\nno second copy of {} is kept at the cap, only a hard link")
     if outcome == "last":

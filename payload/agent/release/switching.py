@@ -85,6 +85,11 @@ def check_checkout(switch: dict[str, Any]) -> None:
     obstacles.hold_for(obstacles.of_room(repository, head, commit))
 
 
+def takes_lead(content: dict[str, Any]) -> bool:
+    in_use = release.load(release.current())
+    return bool(in_use) and leadership.leads(content) and not leadership.leads(in_use)
+
+
 def run_daemon(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
     """Installs the target, and restarts the daemon if needed. Returns False if a step fails."""
     target = switch["target"]
@@ -98,6 +103,9 @@ def run_daemon(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: 
         if switch["restarts"] and not run.step("service stop", switch_steps.stop, service):
             return False
         run.step("owners", ownership.follow_release, content, former)
+    elif takes_lead(content):
+        # A new leader cannot restore the databases that a service has open.
+        team_control.halt_all(run)
     if switch["head"]:
         repository = switch_steps.repository_of(release.load(target["digest"]))
         if not run.step(

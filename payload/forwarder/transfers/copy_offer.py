@@ -66,6 +66,7 @@ class Offer:
         # The standby must not hear its own report again, or the loss would never end.
         loss = marks.own_loss() if is_standby else marks.loss()
         extra: dict[str, object] = {"order": order, "isAccepted": is_accepted, "ids": marks.ids}
+        extra["termHere"] = tenure.led(state)
         if report is not None:
             extra["inherited"] = marks.inherited
         if loss is not None and (leads or report is not None):

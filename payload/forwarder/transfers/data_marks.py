@@ -111,6 +111,11 @@ class Marks:
         return self.term > 0 or models.get("node") == self._node
 
     @property
+    def has_led_with_data(self) -> bool:
+        """Tells whether this host has led with its present data, in this or an earlier stack."""
+        return self.term > 0 or "id" in self._own_marker()
+
+    @property
     def inherited(self) -> list[str]:
         """Returns the paths of earlier leaders' files, as recorded when the data was restored."""
         return list(self._own_marker().get("inherited", []))

@@ -135,20 +135,31 @@ def file_name_pattern(suffixes: set[tuple[str, ...]]) -> re.Pattern[str]:
 class Walk:
     """Walks the shared folders within a time limit, and collects the matching files."""
 
-    def __init__(self, patterns: Patterns, access: Access) -> None:
+    def __init__(self, patterns: Patterns, access: Access, after: str | None = None) -> None:
+        """With `after`, it collects one page: the files that follow that path, in their order."""
+        self._after = None if after is None else after.split("/")
         self.entries: list[Entry] = []
         self.problems: list[str] = []
         self._patterns, self._access, self._service = patterns, access, access.service
         self._deadline = time.monotonic() + WALK_SECONDS
-        for folder in access.folders:
-            self._visit(os.path.basename(folder), ())
-        if time.monotonic() > self._deadline:
+        for name in sorted(map(os.path.basename, access.folders)):
+            self._visit(name, ())
+        self.has_more = after is not None and bool(self.entries) and self._is_over()
+        if time.monotonic() > self._deadline and not self.has_more:
             self.problems.insert(0, f"the files could not be listed in {WALK_SECONDS:.0f} s")
         if len(self.entries) > MAX_FILES:
             self.problems.insert(0, f"more than {MAX_FILES} files match; the newest are copied")
             self.entries.sort(key=lambda entry: -entry.modified)
 
+    def _is_over(self) -> bool:
+        is_full = self._after is not None and len(self.entries) >= MAX_FILES
+        return is_full or time.monotonic() > self._deadline
+
     def _visit(self, path: str, ancestors: tuple[tuple[int, int], ...]) -> None:
+        if self._after is not None:
+            names = path.split("/")
+            if names == self._after or names < self._after[: len(names)]:
+                return
         full = f"{self._service}/{path}"
         try:
             info = os.lstat(full)
@@ -164,8 +175,8 @@ class Walk:
             if is_link and not self._access.allows(full):
                 self.problems.append(f"{path} is a link that is not followed")
             elif is_folder:
-                for name in os.listdir(full):
-                    if not name.startswith(".") and time.monotonic() < self._deadline:
+                for name in sorted(os.listdir(full)):
+                    if not name.startswith(".") and not self._is_over():
                         self._visit(f"{path}/{name}", (*ancestors, identity))
             else:
                 self.entries.append(entry_from_stat(path, full, info))
@@ -190,10 +201,11 @@ def listing(
 ) -> bytes:
     """Returns the answer to a request for a list of files. Raises Denied."""
     request = parse_request(body)
-    walk = Walk(Patterns(request["files"], request["exclude"]), access)
+    after = request["after"] if isinstance(request.get("after"), str) else None
+    walk = Walk(Patterns(request["files"], request["exclude"]), access, after)
     files, problems = walk.entries[:MAX_FILES], walk.problems[:MAX_PROBLEMS]
     answer = {"leads": leads, "files": files, "problems": problems, "tenure": tenure or Tenure()}
-    return json.dumps({**answer, **more}, separators=(",", ":")).encode()
+    return json.dumps({**answer, "hasMore": walk.has_more, **more}, separators=(",", ":")).encode()
 
 
 def valid_patterns(patterns: object) -> list[str]:

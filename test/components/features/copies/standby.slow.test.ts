@@ -3,8 +3,10 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { findCopy, isFresh } from "../../../../components/features/copies/standbyCopy";
+import { copiesSettings } from "../../../../components/fleet/settings/features/copies";
 import { type Facts } from "../../../../components/host/facts";
 import { pathsFact } from "../../../../components/host/facts/network";
+import { RINGRIFT_COPIES } from "../../../../components/ringrift/copies";
 import { projectRoot } from "../../../../components/shared/projectRoot";
 import { eventually } from "../../../eventually";
 import { nextOutput } from "../../../nextOutput";
@@ -129,6 +131,39 @@ signal.signal(signal.SIGTERM, lambda *_: time.sleep(2) or exec(sys.argv[3], {}))
   expect(rows(l, `${String(report(l)["replaced"])}/${ELO}`)).toBe(5);
   // It had that model already.
   expect(l.files().filter((name) => name.endsWith(".pth"))).toEqual([MODEL]);
+});
+
+it("goes on copying while a move is held, and then takes the games that only the leader has", async () => {
+  const nodes = await startNodes("l", "n", "w");
+  const { l, n, w } = nodes.all;
+  const { games, "promoted-models": models } = RINGRIFT_COPIES;
+  const rules = copiesSettings.copies.parse({
+    games: { ...games, interval: 1 },
+    models: { ...models, interval: 1 },
+  });
+  const [played, rental] = ["data/selfplay/a.db", `${games.into}/vast-1/data/selfplay/b.db`];
+  await l.hasLed(1);
+  add(l, 4);
+  add(l, 7, rental);
+  for (const node of [l, n, w]) succeed(node, ["l"], rules);
+  w.follow(models);
+  nodes.assign("n", 2, ["l", "n", "w"]);
+  for (const { folder } of [l, n, w])
+    await eventually(() => json(join(folder, "state/leader.json"))["predecessor"]);
+
+  for (const node of [l, n, w]) node.start();
+  l.write(MODEL, "promoted");
+  w.write(played, "games");
+  await l.gets(`${games.into}/w/${played}`, "games");
+  for (const node of [n, w]) await node.gets(MODEL, "promoted");
+
+  const { stdout } = await run(join(n.folder, "copier.py"), "prefetch", "l");
+  expect(stdout).toBe('{"obstacle": null}\n');
+  expect(n.files().filter((name) => name.startsWith(games.into))).toEqual([rental]);
+  await end(nodes.daemon);
+  expect(await start(n)).toMatchObject({ code: 0, stdout: "4\n" });
+  expect(report(n)).toMatchObject({ outcome: "last", leftBehind: null });
+  expect(rows(n, rental)).toBe(7);
 });
 
 it("gets the ratings although both disks are above their limit", async () => {

@@ -46,12 +46,13 @@ export function configure(node: Node, former: string[], more = {}, rules: CopyRu
   write(join(node.folder, "copies.json"), text ?? "");
 }
 
-/** Gives a node the rules of a new leader in a fleet without a standby. */
-export function succeed(node: Node, former: string[]): void {
-  const host = { name: node.forwarder.name, coordinator: true, trains: false };
+/** Gives a node the rules of a new leader in a fleet without a standby, or those of a `former` one. */
+export function succeed(node: Node, former: string[], rules: CopyRules = {}): void {
+  const { name } = node.forwarder;
+  const host = { name, coordinator: !former.includes(name), trains: false };
   write(
     join(node.folder, "copies.json"),
-    renderRules(host, {}, successorRules(null, former)) ?? "",
+    renderRules(host, rules, successorRules(null, former)) ?? "",
   );
 }
 
