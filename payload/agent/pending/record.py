@@ -145,6 +145,7 @@ def fact() -> dict[str, object] | None:
     return {
         "digest": pending["spec"].get("digest") or pending["returnsTo"],
         **({"isRollback": True} if is_rollback(pending) else {}),
+        **({"keepsRelease": True} if pending["spec"].get("keepsRelease") else {}),
         **({"deploy": pending["deploy"]} if pending["deploy"] else {}),
         "commit": pending["commit"],
         "code": pending["code"],

@@ -128,7 +128,7 @@ def arm(request: Request) -> None:
         if release.current() == (request.get("returnsTo") or request["spec"].get("digest")):
             return cancel()
         raise Failed("its release has changed during the run")
-    if not is_rollback:
+    if not is_rollback and not request["spec"].get("keepsRelease"):
         check_prepared(request)
     deploy, now = request["spec"].get("deploy"), time.time()
     # Only a deploy that began after this run may veto the switch. The leader may have an older one
@@ -223,7 +223,8 @@ def is_unchanged(pending: Pending) -> bool:
         previous = versions.fact()["previous"] or {}
         return claims.are_tracked() and pending["returnsTo"] in ("", previous.get("digest"))
     has_secrets = spec["release"]["secrets"].keys() <= state.load()["secrets"].keys()
-    return claims.are_tracked() and has_secrets and prepared.commit_and_venv() == pending["staged"]
+    has_code = bool(spec.get("keepsRelease")) or prepared.commit_and_venv() == pending["staged"]
+    return claims.are_tracked() and has_secrets and has_code
 
 
 def ping_leader() -> decision.Ping | None:

@@ -7,7 +7,7 @@ from agent.network import ports
 from agent.paths import VENV
 from agent.phases import drain
 from agent.python import local_packages, runtime, runtime_switch
-from agent.release import health, history, release, restore_watch, running_jobs, switch_steps, switching, versions
+from agent.release import health, history, kept, release, restore_watch, running_jobs, switch_steps, switching, versions
 from agent.services import program_text, service_own, services, support, team_control, team_services
 from agent.source import daemon_code, obstacles
 from agent.system import host_keys
@@ -126,6 +126,9 @@ def store(spec: dict, service) -> "tuple | None":
 
 
 def activate(run, spec):
+    keeps_release = spec.get("keepsRelease")
+    if keeps_release:
+        spec = kept.spec_of(spec)
     digest, content = spec["digest"], spec["release"]
     run.more["release"] = release.current() or ""
     service = services.of(content["manager"], content["startScript"])
@@ -136,8 +139,11 @@ def activate(run, spec):
             return
     if not run.step("release", store, spec, service):
         return
-    old_venv, new_venv = runtime_switch.plan()
+    old_venv, new_venv = (None, None) if keeps_release else runtime_switch.plan()
     switch = plan(run, spec, {"digest": digest, "commit": versions.commit_of(digest), "venv": new_venv}, old_venv)
+    if keeps_release:
+        # Like a restart, this leaves the checkout where it is.
+        switch.update(head=None, keepsRelease=True)
     same_as = same_code(switch, spec)
     is_other_code = bool(switch["head"] and not same_as or new_venv)
     if is_other_code and spec.get("expectsSameCode"):

@@ -5,14 +5,12 @@ A `target` or `version` dict identifies a release by its `digest`, git `commit` 
 
 from __future__ import annotations
 
-import os
-
 from agent import state
 from agent.journal import Failed, Run
 from agent.paths import VENV
 from agent.pending import record
-from agent.phases import activate, drain, secrets_files
-from agent.python import runtime_switch
+from agent.phases import activate, drain
+from agent.python import runtime, runtime_switch
 from agent.release import deploys, release, running_jobs, switch_steps, switching, versions
 from agent.services import services, team_control
 from agent.system import files
@@ -30,7 +28,7 @@ def service_in_use() -> Any:
 
 
 def check_previous() -> None:
-    """Raises Failed unless the previous release's files, venv, commit and secrets still exist."""
+    """Raises Failed unless the previous release's files, venv and commit still exist."""
     previous = versions.must_have_previous()
     content = release.load(previous["digest"])
     if not release.intact(previous["digest"]):
@@ -39,27 +37,15 @@ def check_previous() -> None:
         raise Failed(f"the venv of release {previous['digest']} was removed")
     if previous["commit"] and not switch_steps.repository_of(content).has(previous["commit"]):
         raise Failed(f"the checkout no longer has the commit {previous['commit'][:12]}")
-    for path in versions.secrets_of(previous):
-        if not os.path.exists(path) and not os.path.exists(versions.copy_of(path)):
-            raise Failed(f"{path}, which release {previous['digest']} needs, was removed")
 
 
 def store_target(target: dict[str, Any]) -> None:
-    """Stores the previous release with the current leader settings, and updates `target`."""
+    """Stores the previous release with today's leader, voters and secrets, and updates `target`."""
     content = versions.previous_content(target)
     if content is None:
         raise Failed("the release in use was changed, so who leads is not known: `up` repairs it")
     target["digest"] = files.digest_of(content)
     release.store(target["digest"], content)
-
-
-def restore_secrets(version: dict[str, Any]) -> None:
-    content = release.load(version["digest"])
-    for path in versions.secrets_of(version):
-        if not os.path.exists(path):
-            text = files.text_of(versions.copy_of(path))
-            digest, owner = content["secrets"][path], content["user"]
-            secrets_files.write({"path": path, "content": text, "digest": digest, "owner": owner})
 
 
 def rollback(run: Run, request: dict[str, Any]) -> None:
@@ -78,13 +64,11 @@ def rollback(run: Run, request: dict[str, Any]) -> None:
         return
     venv = runtime_switch.identify(VENV) if target["venv"] else None
     switch = dict(activate.plan(run, request, target, venv), action="rollback", restarts=True)
-    switch["ofFleet"] = request.get("ofFleet")
+    switch.update(ofFleet=request.get("ofFleet"), packages=runtime.packages_in_use())
     if not activate.check_port(run, request, service):
         return
     try:
-        if activate.may_switch(run, switch, request, service) and run.step(
-            "secret files", restore_secrets, target
-        ):
+        if activate.may_switch(run, switch, request, service):
             drain.end_for_switch(request)
             switching.perform(run, switch, request, service)
     finally:

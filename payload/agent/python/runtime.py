@@ -269,6 +269,21 @@ def changes(wanted: Wanted) -> list[dict[str, str]]:
     return found + package_changes(wanted, record) + variable_changes(wanted, record)
 
 
+def packages_in_use() -> str | None:
+    """Identifies the interpreter and the requirements that the active venv was built from."""
+    record = load(VENV)
+    interpreter = record.get("interpreter")
+    return str(files.digest_of([interpreter, record["digest"]])) if interpreter else None
+
+
+def packages_of(wanted: Wanted) -> str | None:
+    """Returns what `packages_in_use` would be with that venv, or None if that cannot be told."""
+    try:
+        return str(files.digest_of([wanted.interpreter, wanted.requirements().digest()]))
+    except Failed:
+        return None
+
+
 def has_torch(python: str, user: str) -> bool:
     if python == PYTHON and not may_have_torch(user):
         return False
@@ -338,6 +353,8 @@ def fact(request: dict[str, Any]) -> dict[str, Any]:
         if "loop" in lacks and not spec and not runs_loop():
             del lacks["loop"]
         more["lacks"] = lacks
+    if spec and found:
+        more["packages"] = packages_of(Wanted(spec, request["aiServicePath"]))
     if spec and "commit" not in request and "file" in spec.get("requirements", {}):
         # `found` says so if the file cannot be read.
         with contextlib.suppress(Failed):

@@ -39,9 +39,11 @@ def withholds(release: dict[str, Any]) -> bool:
 
 def carry(release: dict[str, Any], source: dict[str, Any]) -> dict[str, Any]:
     """Returns `release`, the rollback's target, with the access of `source`, the current one."""
-    if withholds(release) == withholds(source):
-        return release
     env, source_env = (one["launch"]["environment"] for one in (release, source))
+    # A key that is no longer among the secret variables has to be blanked again.
+    is_blank_missing = any(source_env.get(key) == "" and key not in env for key in API_KEYS)
+    if withholds(release) == withholds(source) and not (withholds(source) and is_blank_missing):
+        return release
     folders = [one for one in env.get("PATH", "").split(":") if one != STAND_INS]
     if withholds(source):
         keys = [key for key in API_KEYS if source_env.get(key) == "" and not env.get(key)]

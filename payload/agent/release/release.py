@@ -5,7 +5,7 @@ from agent.dry_start import starters
 from agent.journal import Failed
 from agent.paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES, SECRET_ENV
 from agent.python import venv
-from agent.release import leadership
+from agent.release import daemon_env, leadership
 from agent.release.launcher import NEWER_FLAG, TEXT, other_versions
 from agent.system import contents, files, inspection
 from forwarder import atomic
@@ -77,6 +77,7 @@ def fact():
     return {
         "current": here, "good": state.load()["good"], "kept": kept(), "intact": here is None or intact(here),
         "altered": altered(here) if here else [], "requires": token_of(here), "runs": None,
+        "secretFiles": sorted(load(here).get("secrets", {})) if here and not edited else None,
         "starts": files.digest_of(start_of(load(here))) if here and not edited else None,
         "startsWithoutLeader": files.digest_of(start_of(leadership.without_leader_name(load(here)))) if here and not edited else None,
         "text": files.text_of("%s/%s/release.json" % (RELEASES, here))[:16000] if edited else None,
@@ -115,7 +116,9 @@ def runs(digest, pid):
     if len(argv) < 2 or argv[0] != PYTHON or argv[1].startswith("-") or not environ:
         return None
     # Other characters than ASCII depend on the host's locale.
-    wanted = {"%s=%s" % item for item in launch["environment"].items() if item[0] != "PATH"}
+    # A secret variable wins, and may have been carried into a release that has the same name.
+    replaced = {"PATH", *secret_names(load(digest))}
+    wanted = {"%s=%s" % item for item in launch["environment"].items() if item[0] not in replaced}
     given = set(environ.decode("utf-8", "replace").split("\0"))
     same = {"%s=%s" % (COMMIT, one) for one in state.load().get("sameCode", [])}
     if same & given:
@@ -128,6 +131,13 @@ def runs(digest, pid):
     # A starter comes before the daemon's own command line, and has replaced itself by now.
     asked = asked[leadership.daemon_at(asked):]
     return argv == asked and {one for one in wanted if one.isascii()} <= given
+
+
+def secret_names(content: dict) -> list:
+    try:
+        return list(daemon_env.secrets_of(content))
+    except (KeyError, OSError, ValueError):
+        return []
 
 
 def start_of(release):

@@ -8,6 +8,7 @@ from agent.python import runtime_switch
 from agent.release import ended_jobs, health, release, switch_journal, versions
 from agent.services import handover
 from agent.source import checkout, git
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -75,5 +76,5 @@ def prune(switch: dict[str, Any]) -> None:
         checkout.forget(repository_of(release.load(switch["target"]["digest"])))
     previous = versions.previous() or {}
     runtime_switch.prune(previous.get("venv"))
-    versions.prune_secrets()
-    release.prune({release.current(), state.load()["good"], previous.get("digest")})
+    files.remove_tree(versions.BACKUPS)
+    release.prune({release.current(), *versions.digests()})

@@ -9,7 +9,8 @@ The `switch` dictionary, which the journal stores for crash recovery, has these 
 - `target` and `fallback`: the new and the old version. They are equal if no rollback is possible.
 - `head`: the checkout's commit before the switch, if the switch changes it.
 - `restarts`: whether the daemon restarts. `services`: the services that must run afterwards.
-- `before` and `leadershipOnly`: set if the fleet's leader changes (see versions.with_fallback).
+- `before` and `leadershipOnly`: set if the leader, voters or secrets change (see versions.py).
+- `keepsRelease`: set if the wanted release is held (see kept.py).
 - `takesOver` and `oldDaemon`: set if a daemon that predates p2p-fleet is replaced.
 - `sameAs`: the old commit, if only files that the daemon does not use change (daemon_code.py).
 - `ofFleet`: identifies a rollback of the whole fleet. `deploy`: the deploy that the run is part of.
@@ -181,7 +182,8 @@ def begin(switch: dict[str, Any], service: Any) -> None:
         repository.remember()
         repository.keep(set(), {commit, former, *versions.commits()})
     # Delete the new commit's staged files, because the checkout needs their disk space.
-    next_source.discard()
+    if "keepsRelease" not in switch:
+        next_source.discard()
     switch_journal.begin(switch)
 
 

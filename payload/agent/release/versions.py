@@ -12,34 +12,32 @@ The agent's state file keeps the result. `good` is the digest of the last health
 `previous` is the healthy version before that one, to which an operator can roll back. `deploy` is
 the ID of the deploy that has brought a version (see deploys.py).
 
-A release also says which host leads the fleet. A change of leader therefore changes the digest, but
+A release also has the fleet's leader, voters and secrets. A change of those changes the digest, but
 it does not count as a new version, and a rollback does not undo it (see leadership.py).
 """
 
 from __future__ import annotations
 
-import json
 import os
 
 from agent import state
 from agent.journal import Failed, now
-from agent.paths import BASE, SECRET_ENV, STATE, SWITCH_JOURNAL
-from agent.release import deploys, leadership, release
+from agent.paths import BASE, STATE, SWITCH_JOURNAL
+from agent.release import deploys, leadership, release, settings
 from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+# Versions before 0.15.0 kept the secret variables of the previous release here.
 BACKUPS = STATE + "/previous-secrets"
 # This wrapper runs the user-defined services. components/host/renderTeamServices.ts adds it.
 RUNNER = BASE + "/service-runner.py"
 MAX_FAILED = 8
 # Each of these reasons completes the error "there is no previous healthy release: …".
 FIRST_RELEASE = "none was healthy here before the one in use"
-OTHER_TOKEN = "the one before has another cluster token, which would cut this node off"
-ONLY_LEADER = "the one before differs only in who leads, which a rollback does not change"
-SECRET_WITHDRAWN = "the one before has a secret variable that was since taken from this host"
+ONLY_LEADER = "the one before differs only in who leads, who votes or in secrets, which stay"
 
 
 def commit_of(digest: str | None) -> str | None:
@@ -59,20 +57,20 @@ def previous() -> dict[str, Any] | None:
 
 
 def with_leadership(digest: str, source: str | None) -> dict[str, Any] | None:
-    """Returns a release with the leader settings of `source`, or None if either is damaged."""
+    """Returns a release with what `source` carries into it, or None if either is damaged."""
     if not source or not (release.gives_its_name(digest) and release.gives_its_name(source)):
         return None
     return leadership.carry(release.load(digest), release.load(source))
 
 
 def previous_content(record: dict[str, Any]) -> dict[str, Any] | None:
-    """Returns what a rollback installs: the previous release with the current leader settings."""
+    """Returns what a rollback installs: the previous release, in today's fleet."""
     sources = (release.current(), state.load()["good"])
     return next(filter(None, (with_leadership(record["digest"], one) for one in sources)), None)
 
 
 def rollback_target() -> dict[str, Any] | None:
-    """Returns the previous version, unless it differs from `good` only in its leader settings."""
+    """Returns the previous version, unless it differs from `good` only in what is carried."""
     record, good = previous(), state.load()["good"]
     if record is None or record["venv"]:
         return record
@@ -89,17 +87,20 @@ def must_have_previous() -> dict[str, Any]:
 
 def with_fallback(switch: dict[str, Any], service: Any) -> dict[str, Any]:
     """
-    Returns the switch with the target's leader settings copied into its fallback. If that changes
-    the fallback's digest, two keys are added: `before` holds the original digest, and
-    `leadershipOnly` tells whether the leader settings are all that the switch changes.
+    Returns the switch with the target's leader, voters and token carried into its fallback. If
+    the two differ in what is carried, two keys are added: `before` holds the original digest, and
+    `leadershipOnly` tells whether that is all that the switch changes.
     """
     target, fallback = switch["target"], switch["fallback"]
     old_digest = fallback["digest"]
     content = with_leadership(old_digest, target["digest"])
     if content is None or files.digest_of(content) == old_digest:
         return switch
+    is_all = dict(fallback, digest=files.digest_of(content)) == target
+    switch = dict(switch, before=old_digest, leadershipOnly=is_all)
+    # A new secret variable may be what the target fails on.
+    content = leadership.with_secret_variables(content, release.load(old_digest))
     new_fallback = dict(fallback, digest=files.digest_of(content))
-    switch = dict(switch, before=old_digest, leadershipOnly=new_fallback == target)
     # A running daemon keeps its original fallback in two cases: if it steps down as leader, since
     # no successor starts after a failure, and if the new fallback would equal the target.
     steps_down = leadership.leads(release.load(old_digest)) and not leadership.leads(content)
@@ -155,6 +156,7 @@ def confirm(switch: dict[str, Any]) -> None:
         # No previous version remains, or a second rollback would return to the bad release.
         abandoned = {"digest": fallback["digest"], "commit": fallback["commit"], "at": now()}
         more = {"ofFleet": switch.get("ofFleet"), "otherPackages": bool(target["venv"])}
+        more["packages"] = target["venv"] and switch.get("packages")
         more["deploy"], deploy = old_deploy, (previous() or {}).get("deploy")
         abandoned.update({key: value for key, value in more.items() if value})
         reason = f"this host was rolled back to it at {abandoned['at']}"
@@ -172,12 +174,7 @@ def confirm(switch: dict[str, Any]) -> None:
         deploy = deploys.id_after(switch.get("deploy"), None if is_same_release else old_deploy)
         fallback = dict(fallback, digest=switch.get("before", fallback["digest"]))
         saved.update(previous=None, whyNoPrevious=FIRST_RELEASE, rolledBackFrom=None)
-        if release.token_of(fallback["digest"]) != release.token_of(target["digest"]):
-            saved.update(whyNoPrevious=OTHER_TOKEN)
-        elif secret_names(fallback) - secret_names(target):
-            saved.update(whyNoPrevious=SECRET_WITHDRAWN)
-        elif fallback["digest"] == saved["good"]:
-            back_up_secrets(secrets_of(fallback) - secrets_of(target))
+        if fallback["digest"] == saved["good"]:
             replaced = {"at": now(), "replacedBy": target["digest"], "deploy": old_deploy}
             saved.update(previous={**fallback, **replaced})
     elif not saved["good"]:
@@ -200,35 +197,10 @@ def mark_failed(switch: dict[str, Any]) -> None:
     state.update(failed=[entry, *others][:MAX_FAILED])
 
 
-def secrets_of(version: dict[str, Any] | None) -> set[str]:
-    """Returns the paths of the files that hold a version's secret environment variables."""
-    content = release.load(version["digest"]) if version else None
-    return {path for path in (content or {}).get("secrets", {}) if path.startswith(SECRET_ENV)}
-
-
-def secret_names(version: dict[str, Any]) -> set[str]:
-    names: set[str] = set()
-    for path in secrets_of(version):
-        try:
-            names.update(json.loads(files.text_of(path)))
-        except (TypeError, ValueError):
-            continue
-    return names
-
-
-def copy_of(secret: str) -> str:
-    return f"{BACKUPS}/{os.path.basename(secret)}"
-
-
-def back_up_secrets(paths: set[str]) -> None:
-    for path in filter(os.path.exists, paths):
-        os.makedirs(BACKUPS, mode=0o700, exist_ok=True)
-        files.write(copy_of(path), files.read(path), 0o600)
-
-
-def prune_secrets() -> None:
-    for path in set(files.matching(BACKUPS + "/*")) - set(map(copy_of, secrets_of(previous()))):
-        os.unlink(path)
+def digests() -> set[str | None]:
+    """Returns the releases whose files have to stay."""
+    left = state.load().get("rolledBackFrom") or {}
+    return {state.load()["good"], (previous() or {}).get("digest"), left.get("digest")}
 
 
 def rollbacks_fact() -> dict[str, object]:
@@ -260,8 +232,10 @@ def fact() -> dict[str, Any]:
     switching = switching_fact()
     saved, record = state.load(), rollback_target()
     content = previous_content(record) if record else None
+    left = saved.get("rolledBackFrom")
     return {
         "goodCommit": commit_of(saved["good"]),
+        "settings": settings.of_stored(saved["good"]),
         "previous": record
         and {
             "digest": files.digest_of(content) if content else record["digest"],
@@ -272,6 +246,7 @@ def fact() -> dict[str, Any]:
         },
         "deploy": deploy_in_use(),
         **rollbacks_fact(),
+        "rolledBackFrom": left and dict(left, settings=settings.of_stored(left["digest"])),
         "failed": saved.get("failed", []),
         "verdicts": saved.get("verdicts", []),
         "unfinished": os.path.exists(SWITCH_JOURNAL),
