@@ -1,5 +1,6 @@
 /** Installs the Macs whose sudo needs a password, after the run of `fleet deploy` has changed the other hosts. */
 
+import { holdIn } from "../../components/features/selfManaged/heldFolder";
 import { CLAIM_HOSTS, isSet, LEAVE_DATA } from "../../components/fleet/common/overrides";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type RunRecap } from "../../components/fleet/report/commits";
@@ -73,10 +74,10 @@ async function deployTo(
   const whyHeld = (facts: FleetFacts) =>
     signal.aborted
       ? "interrupted"
-      : whyUnproven(
+      : (whyUnproven(
           { folder, outputs, plan: selection.plan, facts },
           selection.settings.rollout.skipChecks,
-        );
+        ) ?? holdIn(folder)?.why);
   const act = async (asRoot: Connector): Promise<MacResult> => {
     if (readFolder(name, { stack: options.stack }).digest !== members?.[name]?.folder.digest)
       return { host: name, outcome: "held", detail: "another run has changed its folder" };

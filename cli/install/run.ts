@@ -1,5 +1,6 @@
 /** Runs `fleet install`. */
 
+import { holdIn, withHold } from "../../components/features/selfManaged/heldFolder";
 import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { factsIn, factsOf } from "../../components/fleet/conditions/commandDecision";
 import { look, change, byHand } from "../../components/fleet/conditions/step";
@@ -25,6 +26,7 @@ import {
   tryFirst,
   updateOthers,
 } from "../shared/mac/installSteps";
+import { holdFor } from "../shared/mac/keep";
 import { restartMac, rollBackMac } from "../shared/mac/rollback";
 import { type MacLogin, NO_LOGIN, sendFolder } from "../shared/mac/sendFolder";
 import { releaseOn, surveyAll } from "../shared/mac/turn";
@@ -85,6 +87,11 @@ const refused = (name: string, why: string, ...steps: NextStep[]): Ending => ({
   steps,
 });
 
+const UNTRIED = "no canary has tried the code yet";
+
+const kept = (name: string): string =>
+  `${name} has the present leader, voters, nodes and secrets, on the code that it ran before.`;
+
 function surroundingsOf(
   selection: HostSelection,
   probes: Probes,
@@ -103,7 +110,8 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
   const isOverruled = force && options.folder === undefined;
   const selection =
     check || uninstall || isOverruled ? undefined : HostSelection.open([name], options);
-  const run = () => withRoot(target, (asRoot) => runWith(asRoot, target, folder, options));
+  const run = (sent = folder, given = options) =>
+    withRoot(target, (asRoot) => runWith(asRoot, target, sent, given));
   const isOutdated = (options.folder ?? folder.digest) !== folder.digest;
   const outdated = (step: NextStep) => refused(name, "the stack has another folder by now", step);
   const again = commandLine({ stack, file }, "install", name, ...(check ? ["--check"] : []));
@@ -114,7 +122,13 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
   const around = surroundingsOf(selection, probes, options);
   const evidence = { folder, outputs, plan: selection.plan, facts: factsIn(probes) };
   const [commit, why] = [commitIn(folder), whyTakenBack(evidence)];
-  if (why !== undefined) {
+  const probe = probes.get(name);
+  const before = factsOf(probe) ?? lockedFacts(probe);
+  const isUntried = lacksTrial(evidence, name, around.deploys);
+  const doubt = why ?? (isUntried ? UNTRIED : undefined);
+  const hasRelease = !!before?.release.current;
+  const hold = hasRelease ? holdFor(name, evidence, selection.plan, doubt) : undefined;
+  if (why !== undefined && (!hold || isOutdated)) {
     const step = replaceFolder(name, commit, around);
     return isOutdated ? outdated(step) : refused(name, why, step);
   }
@@ -123,7 +137,6 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
     const advice = `That folder has commit ${shortCommit(commit)}, which this checkout does not pin, and which may be a trial. Pull, and then see what ${name} needs`;
     return outdated(look(advice, commandLine({ stack, file }, "why", name), "code"));
   }
-  const probe = probes.get(name);
   if (probe?.class === "unreachable" || probe?.class === "untrusted") {
     const repeat = commandLine({ stack, file }, "install", name, "--folder", folder.digest);
     const operation = {
@@ -141,12 +154,21 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
     const advice = "To finish the move of the leader first";
     return refused(name, leading, { advice, command, effect: "changes", urgency: "leader" });
   }
-  const trial = lacksTrial(evidence, name, around.deploys) ? tryFirst(commit, around) : undefined;
+  const trial = isUntried && !hold ? tryFirst(commit, around) : undefined;
   if (isOutdated) return outdated(trial ?? withNewFolder);
-  if (trial && !(await acceptsUntried(name, commit)))
-    return refused(name, "no canary has tried the code yet", trial);
+  if (hold) return run(withHold(folder, hold), { ...options, force: false });
+  if (trial && !(await acceptsUntried(name, commit))) return refused(name, UNTRIED, trial);
 
-  const ending = await run();
+  const ending = await run(withHold(folder, undefined));
+  const [mac] = selection.chosen;
+  // The installer keeps the release by itself if the folder would undo the Mac's own rollback.
+  const mayHaveKept =
+    ending.code === 0 &&
+    mac &&
+    commit !== null &&
+    commit === before?.release.rolledBackFrom?.commit;
+  if (mayHaveKept && (await releaseOn(mac))?.rolledBackFrom)
+    return { code: 0, verdict: kept(name) };
   if (ending.code === 0) {
     const behind = hostsLeftBehind(evidence).filter(
       (one) => one !== name && !trialOn(around.deploys, one, around.pinned),
@@ -155,8 +177,6 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
     const note = `${hostList(behind, 6)}: ${wordedFor(behind, "runs other code")}, and will not switch by itself.`;
     return { ...ending, note, steps: trial ? [trial] : updateOthers(behind, commit, around) };
   }
-  const [mac] = selection.chosen;
-  const before = factsOf(probe) ?? lockedFacts(probe);
   const mayHaveSwitched = ending.code === 1 && mac && before?.release.goodCommit !== commit;
   if (!mayHaveSwitched || (await releaseOn(mac))?.goodCommit !== commit) return ending;
   await disarmWorkers(selection, name, folder, outputs);
@@ -207,7 +227,8 @@ async function runWith(
     commit === null
       ? `The ${what} of ${name} has succeeded.`
       : `${name} runs commit ${shortCommit(commit)} now.`;
-  if (code === 0) return { code, verdict: done };
+  const isHeld = !check && !uninstall && !force && holdIn(folder) !== undefined;
+  if (code === 0) return { code, verdict: isHeld ? kept(name) : done };
   const verdict = `The ${what} of ${name} has not finished; see the error above.`;
   if (code === NO_LOGIN) {
     const command = commandLine({ stack, file }, "why", name);

@@ -44,7 +44,16 @@ export function briefOf(spec: PrepareSpec | SecretsSpec | ActivateSpec): Brief {
  * Shortens the spec of `activate`. The run's options are not staged, so that they can be decided in the host's turn.
  */
 function briefActivate(spec: ActivatePresent): Brief {
-  const { soakSeconds, checks, drainSeconds, endJobs, operator, runStart, ...lasting } = spec;
+  const {
+    soakSeconds,
+    checks,
+    drainSeconds,
+    endJobs,
+    operator,
+    runStart,
+    keepsRelease,
+    ...lasting
+  } = spec;
   const details = detailsOf(lasting);
   const options = Object.entries({
     soakSeconds,
@@ -53,6 +62,7 @@ function briefActivate(spec: ActivatePresent): Brief {
     endJobs,
     operator,
     runStart,
+    keepsRelease,
   });
   const given = Object.fromEntries(options.filter(([, value]) => value !== undefined));
   return { spec: { ...shortActivate(lasting), ...given, details: details.digest }, details };

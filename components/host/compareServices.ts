@@ -34,7 +34,13 @@ function compareService(service: ReleasedService, facts: Facts): Drift[] {
 
 /** Returns whether a new release starts or restarts one of the team's services. */
 export function changesServices(spec: ActivateSpec, facts: Facts | undefined): boolean {
-  if (spec.state === "absent" || !facts || facts.release.current === spec.digest) return false;
+  if (
+    spec.state === "absent" ||
+    spec.keepsRelease ||
+    !facts ||
+    facts.release.current === spec.digest
+  )
+    return false;
   return (spec.release.services ?? []).some(({ name, digest, service }) => {
     const found = facts.teamServices?.[teamName(name)]?.installed;
     return found?.digest !== digest || found.file?.digest !== sha256(service);

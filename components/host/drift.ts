@@ -18,6 +18,7 @@ export type DriftKind =
   /** Something that needs a new venv. */
   | "venv"
   | "release"
+  | "carried"
   /** The daemon does not run or answer as it should, or has to restart. */
   | "daemon"
   /** The daemon's unit or program file. */

@@ -58,3 +58,6 @@ export function supportName(name: string): string {
 /** Makes a command of the team that begins with `python` run on the daemon's interpreter. */
 export const withDaemonPython = (command: readonly string[]): string[] =>
   command.map((word, at) => (at === 0 && /^python3?$/.test(word) ? VENV_PYTHON : word));
+
+/** This folder has the stand-ins for the providers' commands. */
+export const STAND_INS = `${BASE}/no-providers`;

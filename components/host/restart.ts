@@ -1,11 +1,12 @@
 /** Decides whether a run restarts a running daemon, and what it would start instead. */
 
+import { areSameSettings, compareCarried, settingsOf } from "./carried";
 import { compareVenv } from "./compareJobs";
 import { sha256, shortDigest } from "./digest";
 import { differs, type Drift } from "./drift";
 import { type Facts } from "./facts";
 import { hasSameCode } from "./facts/daemonCode";
-import { type ActivateSpec, type Release } from "./spec";
+import { type ActivatePresent, type ActivateSpec, type Release } from "./spec";
 
 /** Previews and recaps call a restart by this name, and so does the agent's step. */
 export const SERVICE_RESTART = "service restart";
@@ -41,6 +42,7 @@ export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
 /** Returns whether the switch restarts the daemon even if that is up by then. */
 export function restartsHealthyDaemon(spec: ActivateSpec, facts: Facts): boolean {
   if (spec.state === "absent" || spec.restart || facts.oldDaemon) return true;
+  if (spec.keepsRelease) return compareCarried(spec.release, facts).length > 0;
   const { release } = facts;
   const isAsInstalled =
     (release.intact || release.current === spec.digest) &&
@@ -89,29 +91,47 @@ function switchesCode(wanted: Release, facts: Facts): boolean {
 
 /** Returns whether a host that has had a healthy release would get new code, packages or a new interpreter. */
 export function bringsNewCode(spec: ActivateSpec, facts: Facts): boolean {
-  if (spec.state === "absent" || facts.release.good === null) return false;
+  if (spec.state === "absent" || spec.keepsRelease || facts.release.good === null) return false;
   return switchesCode(spec.release, facts);
 }
 
 /** Returns whether this release, or its commit, has failed on the host and was not healthy there since. */
 export function hasFailedBefore(spec: ActivateSpec, facts: Facts): boolean {
-  return (facts.release.failed ?? []).some((failed) => returnsTo(failed, spec, facts));
+  if (spec.state === "absent" || spec.keepsRelease) return false;
+  // Packages are no part of the digest.
+  const isOther = spec.digest !== facts.release.good || compareVenv(facts).length > 0;
+  return (facts.release.failed ?? []).some(
+    ({ digest, commit }) => returnsTo(commit, spec, facts) || (digest === spec.digest && isOther),
+  );
 }
 
-/** Returns whether `up` would bring back the release that `fleet rollback` has left. */
+/** Returns whether `up` would bring back the commit, the settings or the packages that `fleet rollback` has left. */
 export function undoesRollback(spec: ActivateSpec, facts: Facts): boolean {
-  const left = facts.release.rolledBackFrom;
-  return !!left && returnsTo(left, spec, facts);
+  const { rolledBackFrom: left, good, goodCommit = null, settings } = facts.release;
+  if (!left || spec.state === "absent" || spec.keepsRelease) return false;
+  if (returnsTo(left.commit, spec, facts)) return true;
+  if (left.commit !== commitOf(spec.release) || !hasLeftSettings(spec, facts)) return false;
+  const wasOfPackages =
+    left.digest === good ||
+    (left.commit === goodCommit && areSameSettings(left.settings, settings));
+  return !wasOfPackages || (compareVenv(facts).length > 0 && hasLeftPackages(facts));
 }
 
-function returnsTo(
-  { digest, commit }: { digest: string; commit: string | null },
-  spec: ActivateSpec,
-  facts: Facts,
-): boolean {
-  if (spec.state === "absent") return false;
-  // Other settings may have changed since; packages are no part of the digest.
-  if (commit !== null && commit === commitOf(spec.release) && commit !== facts.source?.commit)
-    return true;
-  return digest === spec.digest && (digest !== facts.release.good || compareVenv(facts).length > 0);
+/** Returns whether the wanted settings are those that a rollback has left, whoever leads or votes by now. */
+export function hasLeftSettings({ digest, release }: ActivatePresent, facts: Facts): boolean {
+  const left = facts.release.rolledBackFrom;
+  return left?.digest === digest || areSameSettings(left?.settings, settingsOf(release));
 }
+
+/** Returns whether the wanted packages are those that a rollback has left. If no record tells, they may be. */
+export function hasLeftPackages({ jobs, release }: Facts): boolean {
+  const { commit, otherPackages, packages } = release.rolledBackFrom ?? {};
+  // The other packages may come from that commit's file of requirements, which a probe does not read.
+  if (jobs.changes.every(({ fault }) => fault === "damaged"))
+    return !otherPackages || commit !== release.goodCommit;
+  if (packages !== undefined) return (jobs.packages ?? packages) === packages;
+  return otherPackages === true;
+}
+
+const returnsTo = (commit: string | null, { release }: ActivatePresent, facts: Facts): boolean =>
+  commit !== null && commit === commitOf(release) && commit !== facts.source?.commit;

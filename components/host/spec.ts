@@ -344,6 +344,8 @@ export interface ActivatePresent {
   readonly daemonPaths?: readonly string[];
   /** The run counts on that, and has checked no quorum. So the host refuses code that needs a restart. @default false */
   readonly expectsSameCode?: boolean;
+  /** The release is held. Only its leader, voters and secrets are carried into the one in use. @default false */
+  readonly keepsRelease?: boolean;
   /** Restart the daemon even if it is in order. @default false */
   readonly restart?: boolean;
   /** Seconds for which new code, packages or a new interpreter have to stay healthy. @default 0 */

@@ -15,7 +15,7 @@ import { commitOf } from "../../components/host/restart";
 import { type FactsRequest, type RenderedService } from "../../components/host/spec";
 import { THIS_VERSION } from "../../components/shared/version";
 import { factsInOrder } from "./factsInOrder";
-import { leads, type SimulatedHost } from "./host";
+import { leads, packagesOf, type SimulatedHost } from "./host";
 import { SOUND_HOST } from "./soundHost";
 
 /** The rest of the fleet, as far as a daemon sees it. */
@@ -290,6 +290,7 @@ function releaseFacts(host: SimulatedHost, request: FactsRequest, around: Surrou
       goodCommit: commitOf(active.release),
       ...host.releases.facts(active),
     },
+    jobs: { ...sound.jobs, packages: packagesOf(request.python) },
     installed: installedFrom(prepared, active.release),
     teamServices: Object.fromEntries(services),
     runningJobs: host.jobs,

@@ -1,3 +1,4 @@
+import { settingsOf } from "../../components/host/carried";
 import { sha256 } from "../../components/host/digest";
 import { type Facts, NOTHING_FOUND } from "../../components/host/facts";
 import { VENV_PYTHON } from "../../components/host/names";
@@ -28,6 +29,8 @@ export function factsInOrder(
       requires: null,
       runs: true,
       starts: startDigest(activate.release),
+      settings: [...settingsOf(activate.release)],
+      secretFiles: Object.keys(activate.release.secrets).sort(),
       altered: [],
       text: null,
     },

@@ -17,13 +17,15 @@ import {
   type ManagedFile,
   type PreparePresent,
   type PrepareSpec,
+  type PythonSpec,
   type Release,
   type RestartRequest,
   type SecretFile,
   type SecretsSpec,
 } from "../../components/host/spec";
+import { carry } from "./carry";
 import { PendingSwitch, type View } from "./pendingSwitch";
-import { Releases, withLeadership } from "./releases";
+import { Releases, type Version } from "./releases";
 import { type Canary, compare, type Failure, staysUntried } from "./soak";
 import { SOUND_HOST } from "./soundHost";
 
@@ -89,6 +91,10 @@ const heldBySource = (error: string): Answer => ({
 
 const EXITED: Failure = { step: "service health", error: "the daemon has exited", check: "health" };
 
+/** Identifies a venv by what it is built from. */
+export const packagesOf = (python: PythonSpec | undefined): string =>
+  shortDigest([python?.interpreter, python?.requirements]);
+
 export const leads = (host: SimulatedHost): boolean =>
   host.setting("RINGRIFT_IS_COORDINATOR") === "true";
 
@@ -108,7 +114,7 @@ export class SimulatedHost {
   secrets: readonly SecretFile[] = [];
   private wantedSecrets: readonly SecretFile[] = [];
   device: Device | undefined;
-  active: ActivatePresent | undefined;
+  active: Version | undefined;
   /** The commit of its checkout. */
   commit: string | null = null;
   /** The values of the inventory that its daemon read when it was started. */
@@ -325,19 +331,17 @@ export class SimulatedHost {
     if (given.state === "absent") return { ok: true };
     const { source = null, python = given.python } = this.prepared ?? {};
     const spec = given.keepsStaged ? { ...given, source, python } : given;
-    const wanted = spec.source?.commit ?? null;
     this.hasDeletedLogs = false;
-    const fetched = this.fetch(wanted);
-    if (!fetched["ok"]) return fetched;
-    this.fetched.add(wanted);
-    const obstacle = this.obstacleTo(wanted);
-    if (obstacle !== undefined) return heldBySource(obstacle);
+    const failure = given.keepsStaged ? undefined : this.stageCode(given.source?.commit ?? null);
+    // A host with a release still gets everything else.
+    if (failure && this.active) this.prepare({ ...given, keepsStaged: true });
+    if (failure) return failure;
     const lacking = spec.files.find((file) => "staged" in file && !this.contents.has(file.digest));
     if (lacking) return failed(`${lacking.path} was not staged`);
     const before = this.prepared;
     [this.prepared, this.isStaged] = [spec, wasStaged || !given.keepsStaged];
     // An existing checkout moves only when the daemon restarts.
-    this.commit ??= wanted;
+    this.commit ??= spec.source?.commit ?? null;
     if (spec.dropsSecrets) this.secrets = [];
     if (!spec.services.some(({ name }) => name === "tailscaled")) this.device = undefined;
     const isNew = JSON.stringify(spec.firewall) !== JSON.stringify(before?.firewall);
@@ -346,6 +350,15 @@ export class SimulatedHost {
   }
 
   /** A file that the running release needs stays until that release goes. */
+  /** Fetches the commit, and returns the answer if that fails, or the checkout could not take it. */
+  private stageCode(commit: string | null): Answer | undefined {
+    const fetched = this.fetch(commit);
+    if (!fetched["ok"]) return { ...fetched, steps: [{ name: "source", status: "failed" }] };
+    this.fetched.add(commit);
+    const obstacle = this.obstacleTo(commit);
+    return obstacle === undefined ? undefined : heldBySource(obstacle);
+  }
+
   private writeSecrets({ files }: SecretsSpec): Answer {
     const isReplaced = (path: string) => files.some((file) => file.path === path);
     const inUse = this.secrets.filter(({ path }) => !isReplaced(path) && this.needs(path));
@@ -372,7 +385,16 @@ export class SimulatedHost {
     return { ok: true, steps: ["login"], tailnet };
   }
 
-  private activate(spec: ActivateSpec): Answer {
+  /** Returns what `activate` is to start: the wanted release on the prepared packages, or the one in use if that is held. */
+  private versionFor(spec: ActivatePresent): Version {
+    const { active, prepared } = this;
+    if (!spec.keepsRelease || !active) return { ...spec, packages: packagesOf(prepared?.python) };
+    const { release, digest, health, packages } = carry(active, spec);
+    return { ...spec, release, digest, health, packages, deploy: undefined, verdicts: undefined };
+  }
+
+  private activate(given: ActivateSpec): Answer {
+    const spec = given.state === "absent" ? given : this.versionFor(given);
     const sameAs = this.sameAs(spec);
     const { active } = this;
     const restarts =
@@ -454,7 +476,7 @@ export class SimulatedHost {
   private returnToPrevious(ofFleet: string | undefined): Answer {
     const { active, releases } = this;
     if (!active || !releases.previous) return failed("there is no previous healthy release");
-    const target = withLeadership(releases.previous, active);
+    const target = carry(releases.previous, active);
     const obstacle = this.obstacleTo(commitOf(target.release));
     if (obstacle !== undefined) return heldBySource(obstacle);
     const failure = this.start(target);
@@ -464,9 +486,9 @@ export class SimulatedHost {
     return { ok: true, steps: [SERVICE_RESTART] };
   }
 
-  private start({ digest, release }: ActivatePresent): Failure | undefined {
+  private start({ digest, release, keepsRelease }: ActivatePresent): Failure | undefined {
     this.world.started.push(this.name);
-    this.isStaged = false;
+    if (!keepsRelease) this.isStaged = false;
     if (this.fault === "evaluation") this.world.faults.delete(this.name);
     this.startedWith = this.readAtStart;
     const isRefused = this.fault === "bad release" && digest !== this.active?.digest;
@@ -502,7 +524,8 @@ export class SimulatedHost {
 
   private use(spec: ActivatePresent, hasRestarted: boolean): void {
     if (spec.digest !== this.active?.digest) this.switchedAt = Date.now();
-    [this.active, this.commit] = [spec, commitOf(spec.release) ?? this.commit];
+    this.active = spec.keepsRelease ? { ...spec, keepsRelease: undefined } : spec;
+    this.commit = commitOf(spec.release) ?? this.commit;
     this.secrets = this.secrets.filter(
       (file) => this.wantedSecrets.includes(file) || this.needs(file.path),
     );

@@ -120,7 +120,11 @@ export class PendingSwitch {
     const target =
       "returnsTo" in request
         ? { digest: request.returnsTo, code: "", isRollback: true }
-        : { digest: request.spec.digest, code: request.code };
+        : {
+            digest: request.spec.digest,
+            code: request.code,
+            keepsRelease: request.spec.keepsRelease,
+          };
     const state = secondsLeft === 0 && !ENDED.includes(this.state) ? "expired" : this.state;
     const [commit, deploy] = [request.commit, request.spec.deploy?.to.id];
     const pendingSwitch = { ...target, commit, deploy, state, error: null, secondsLeft };
@@ -133,8 +137,9 @@ export class PendingSwitch {
       const isThere = view.release === (isRollback ? request.returnsTo : request.spec.digest);
       return isThere ? this.receive({ action: "cancel" }, view) : "its release has changed";
     }
-    if (!isRollback && this.armed && this.state === "failed") return "it has failed during the run";
-    if (!isRollback && request.code !== view.code) return "other code has been prepared there";
+    const needsCode = !isRollback && !request.spec.keepsRelease;
+    if (needsCode && this.armed && this.state === "failed") return "it has failed during the run";
+    if (needsCode && request.code !== view.code) return "other code has been prepared there";
     const { deploy } = request.spec;
     const isWayBack = isRollback || deploy?.action === "rollback";
     const runStart = isRollback ? undefined : request.spec.runStart;
@@ -207,7 +212,7 @@ function stateOf(armed: Armed, view: View): Fact["state"] {
   const hasTarget =
     "returnsTo" in request
       ? ["", view.previous].includes(request.returnsTo)
-      : view.code === request.code;
+      : request.spec.keepsRelease === true || view.code === request.code;
   if (view.release !== request.release || !hasTarget) return "outdated";
   const { veto, silentSince = -Infinity } = armed;
   if ("returnsTo" in request && request.returnsTo === "") return veto ? "outdated" : "run-awaited";

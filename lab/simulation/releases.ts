@@ -1,82 +1,23 @@
 /** What a simulated host remembers of its releases, like payload/agent/release/versions.py and its neighbours. */
 
-import { STAND_INS } from "../../components/features/credentials/providerAccess/part";
-import { sha256 } from "../../components/host/digest";
+import { settingsOf } from "../../components/host/carried";
 import { type Facts } from "../../components/host/facts";
 import { type Deploy } from "../../components/host/facts/deploys";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type CodeVerdict } from "../../components/host/facts/verdicts";
-import { NODE_CONF, VENV_PYTHON } from "../../components/host/names";
-import { releaseDigest, requiredToken } from "../../components/host/render";
-import { serviceDigest } from "../../components/host/renderTeamServices";
 import { commitOf } from "../../components/host/restart";
-import { type ActivatePresent, type Release } from "../../components/host/spec";
-import { PROVIDER_KEYS } from "../../components/ringrift/providers";
+import { type ActivatePresent } from "../../components/host/spec";
 import { compareText } from "../../components/shared/order";
+import { carry } from "./carry";
 
-const LEADER_VARIABLES = ["RINGRIFT_IS_COORDINATOR", "P2P_FLEET_LEADER"];
-const LEADER_LINE = /^(IS_COORDINATOR|COORDINATOR_URL)=.*$/gm;
-
-function nodeConfOf({ files }: Release): string {
-  const file = files.find(({ path }) => path === NODE_CONF);
-  return file && "text" in file ? file.text : "";
-}
-
-type Variables = Release["launch"]["environment"];
-
-/** Gives the variables the source's access to providers, which a leader lacks, like payload/agent/release/provider_access.py. */
-function withProviderAccess(own: Variables, source: Variables): Variables {
-  const [folders, wanted] = [own, source].map((one) => (one["PATH"] ?? "").split(":"));
-  const place = wanted?.indexOf(STAND_INS) ?? -1;
-  if (!folders || folders.includes(STAND_INS) === place >= 0) return own;
-  const path = folders.filter((one) => one !== STAND_INS);
-  if (place >= 0) path.splice(place, 0, STAND_INS);
-  const isBlank = ([key, value]: [string, string]): boolean =>
-    value === "" && PROVIDER_KEYS.some((one) => one === key);
-  return Object.fromEntries([
-    ...Object.entries(source).filter(isBlank),
-    ...Object.entries({ ...own, PATH: path.join(":") }).filter((one) => !isBlank(one)),
-  ]);
-}
-
-/** Returns a release with the leader settings of another, because no rollback changes who leads. */
-export function withLeadership(
-  spec: ActivatePresent,
-  { release: source }: ActivatePresent,
-): ActivatePresent {
-  const [own, other] = [spec.release.launch, source.launch];
-  const environment = Object.fromEntries([
-    ...Object.entries(withProviderAccess(own.environment, other.environment)).filter(
-      ([name]) => !LEADER_VARIABLES.includes(name),
-    ),
-    ...Object.entries(other.environment).filter(([name]) => LEADER_VARIABLES.includes(name)),
-  ]);
-  const argv = [
-    ...other.argv.slice(0, other.argv.lastIndexOf(VENV_PYTHON)),
-    ...own.argv.slice(own.argv.lastIndexOf(VENV_PYTHON)),
-  ];
-  const lines = nodeConfOf(source).match(LEADER_LINE) ?? [];
-  const text = nodeConfOf(spec.release).replace(
-    LEADER_LINE,
-    (line, key: string) => lines.find((one) => one.startsWith(key)) ?? line,
-  );
-  const files = spec.release.files.map((file) =>
-    file.path === NODE_CONF ? { ...file, text, digest: sha256(text) } : file,
-  );
-  const moved = { ...spec.release, files, launch: { ...own, argv, environment } };
-  const services = moved.services?.map((one) => ({
-    ...one,
-    digest: serviceDigest(one.program, moved),
-  }));
-  const release = { ...moved, ...(services && { services }) };
-  return { ...spec, release, digest: releaseDigest(release) };
-}
+/** Is a release with the digest of the packages that it has run on. */
+export type Version = ActivatePresent & { readonly packages?: string };
 
 const versionOf = ({ digest, release }: ActivatePresent) => ({ digest, commit: commitOf(release) });
 
 export class Releases {
   /** `fleet rollback` returns to this release. */
-  previous: ActivatePresent | undefined;
+  previous: Version | undefined;
   /** The newest entry comes first. */
   history: HistoryEntry[] = [];
   verdicts: CodeVerdict[] = [];
@@ -94,21 +35,27 @@ export class Releases {
       (one) => one.digest !== digest && one.commit !== (commit ?? ""),
     );
     if (before?.digest === digest) return;
-    const leadershipOnly = before && withLeadership(before, spec).digest === digest;
+    const leadershipOnly = before && carry(before, spec).digest === digest;
     this.log(spec, { outcome: "ok", sameAs, ...(leadershipOnly && { leadershipOnly }) });
     if (before && !leadershipOnly) this.record(spec.deploy);
     if (leadershipOnly || sameAs) return;
     const id = spec.deploy?.to.id ?? null;
     [this.deploy, this.previousDeploy] = [id === this.deploy ? null : id, this.deploy];
     if (!before) return;
-    const hasSameToken = requiredToken(before.release) === requiredToken(spec.release);
-    [this.previous, this.rolledBackFrom] = [hasSameToken ? before : undefined, null];
+    [this.previous, this.rolledBackFrom] = [before, null];
   }
 
-  confirmRollback(spec: ActivatePresent, left: ActivatePresent, ofFleet: string | undefined): void {
+  confirmRollback(spec: Version, left: Version, ofFleet: string | undefined): void {
     const { deploy } = this;
     [this.previous, this.deploy] = [undefined, this.previousDeploy];
-    this.rolledBackFrom = { ...versionOf(left), at: new Date().toISOString(), ofFleet, deploy };
+    this.rolledBackFrom = {
+      ...versionOf(left),
+      at: new Date().toISOString(),
+      ofFleet,
+      deploy,
+      settings: [...settingsOf(left.release)],
+      ...(left.packages !== spec.packages && { otherPackages: true, packages: left.packages }),
+    };
     this.log(spec, { action: "rollback", outcome: "ok", run: null });
   }
 
@@ -139,7 +86,7 @@ export class Releases {
 
   facts(active: ActivatePresent): Partial<Facts["release"]> {
     const { failed, rolledBackFrom, verdicts, deploy, deploys } = this;
-    const previous = this.previous && versionOf(withLeadership(this.previous, active));
+    const previous = this.previous && versionOf(carry(this.previous, active));
     return {
       previous: previous
         ? { ...previous, at: null, otherPackages: false, deploy: this.previousDeploy }

@@ -32,7 +32,7 @@ def prepare(run: Run, folder: NodeFolder, programs: dict[str, str]) -> None:
     upgrade.upgrade_host(run, spec)
     logins.use(folder.logins())
     try:
-        is_built = switching.recover(run, True) and build(run, spec)
+        is_built = switching.recover(run, True) and ("keepsStaged" in spec or build(run, spec))
         new_wheels = wheels.converge(run, spec) if is_built else None
     finally:
         logins.forget()

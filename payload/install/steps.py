@@ -13,6 +13,7 @@ import os
 import subprocess
 from typing import Any, Iterable, TypedDict
 
+import hold
 import launchd
 import leader_data
 import mac_checks
@@ -28,10 +29,9 @@ from node_folder import InstallError, NodeFolder, refuse
 from agent import journal, main, state, written_by
 from agent.facts import installation, stale_keys
 from agent.paths import AGENT_LOG, BASE
-from agent.python import runtime
-from agent.release import installed_folder, leadership, versions
+from agent.release import installed_folder, leadership
 from agent.services import services
-from agent.system import files, machine
+from agent.system import machine
 
 
 def print_notes(notes: Iterable[str]) -> None:
@@ -143,40 +143,6 @@ def stale_inventory_keys(folder: NodeFolder) -> list[str]:
     return stale_keys.since(started) if started else []
 
 
-def changes_venv(folder: NodeFolder, programs: dict[str, str]) -> bool:
-    python = folder.prepare["python"]
-    if folder.is_mac:
-        python = dict(python, interpreter=programs["python3"], isMac=True)
-    with contextlib.redirect_stdout(io.StringIO()):
-        return bool(runtime.changes(runtime.Wanted(python, folder.prepare["aiServicePath"])))
-
-
-def refuse_withdrawn(folder: NodeFolder, programs: dict[str, str]) -> None:
-    """Raises InstallError if the folder would undo this node's rollback."""
-    known, commit = versions.fact(), (folder.prepare["source"] or {}).get("commit", "")
-    left = known["rolledBackFrom"] or {}
-    is_left_commit = commit and commit == left.get("commit") != known["goodCommit"]
-    # Packages are no part of the digest, so after their rollback the good release has it too.
-    is_left_release = left.get("digest") == folder.activate["digest"] and (
-        left["digest"] != state.load()["good"] or changes_venv(folder, programs)
-    )
-    if is_left_commit or is_left_release:
-        what = f"the commit {commit[:7]}" if is_left_commit else "the release"
-        refuse(
-            [
-                f"this folder has {what}, from which {folder.node} was rolled back at {left['at']}",
-                "Make a new folder with fleet deploy or fleet up, or add --force.",
-            ]
-        )
-
-
-def record_folder(folder: NodeFolder) -> None:
-    rest = {key: value for key, value in folder.prepare.items() if key not in ("source", "python")}
-    installed_folder.record(
-        folder.manifest["digest"], files.digest_of([rest, folder.manifest["secrets"]])
-    )
-
-
 def operator() -> str:
     return os.environ.get("SUDO_USER", "root")
 
@@ -204,6 +170,19 @@ def activate(folder: NodeFolder, end_jobs: bool) -> None:
     report(run_agent(folder, "activate", {**folder.activate, **options}))
 
 
+def prepare_or_keep(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any] | None:
+    """Prepares the node. If only the code fails, the rest goes on, and this returns the failure."""
+    needs_rest = not installed_folder.has_fleet_part(folder.manifest["digest"])
+    verdict = prepare(folder, programs)
+    if not (needs_rest and hold.has_only_code_failed(verdict)):
+        report(verdict)
+        return None
+    hold.keep_release(folder)
+    print_notes([f"{folder.node} keeps its release, because the new one could not be prepared"])
+    report(prepare(folder, programs))
+    return verdict
+
+
 def install(
     folder: NodeFolder,
     end_jobs: bool,
@@ -218,8 +197,12 @@ def install(
         print_notes(mac_checks.old_managers(folder))
         print_notes(program_notes.about_old_daemon(folder))
     programs = check(folder, end_jobs, dry_run=only_checks)
-    if not is_forced:
-        refuse_withdrawn(folder, programs)
+    why_held = None if is_forced else hold.why_held(folder, programs)
+    if why_held:
+        hold.keep_release(folder)
+        print_notes(
+            [f"{folder.node} keeps its release, because {why_held}; --force overrules that"]
+        )
     if only_checks:
         print_notes(mac_checks.preview_notes(folder))
         print_notes(program_notes.about_aws(folder))
@@ -229,13 +212,18 @@ def install(
     leader_check = LeaderCheck(health["address"], health["port"])
     stage(folder, folder.staged())
     new_hosts.remember(folder)
-    report(prepare(folder, programs))
+    unbuilt = prepare_or_keep(folder, programs)
     report(run_agent(folder, "secrets", folder.secrets()))
     print_notes(leader_data.fetch(folder, leaves_data))
     old_pid = daemon_fact(folder).get("pid")
     activate(folder, end_jobs)
     new_hosts.forget()
-    record_folder(folder)
+    if why_held or unbuilt:
+        installed_folder.report_fleet_part(folder.manifest["digest"])
+    else:
+        installed_folder.record(folder.manifest["digest"])
+    if unbuilt:
+        report(unbuilt)
     print_notes(provider_notes.find(folder.activate["release"]))
     print_notes(program_notes.about_aws(folder))
     if leadership.leads(folder.activate["release"]) and not folder.manifest.get("skipsChecks"):

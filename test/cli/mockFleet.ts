@@ -24,7 +24,7 @@ export function healthy(node: string): Facts {
     { node, files: [] } as unknown as PreparePresent,
     {
       digest: "d1",
-      release: { service: "", files: [], launch: { argv: [] } },
+      release: { service: "", files: [], launch: { argv: [], environment: {} }, secrets: {} },
     } as unknown as ActivatePresent,
   );
   const view = { role: node === "v1" ? "leader" : "follower", leaderId: "v1" };

@@ -3,6 +3,8 @@
 import { isRefusal } from "../../cli/deploy/gitToken";
 import { CATEGORY_NAMES } from "../../components/features/copies/standbyCopy";
 import { RECORDS_FOLDER } from "../../components/features/repair/records";
+import { FLEET_DIGITS } from "../../components/features/selfManaged/heldFolder";
+import { CODE_STEPS } from "../../components/fleet/run/holdRelease";
 import { codeDigest } from "../../components/host/facts/prepared";
 import { AWS_FOLDERS } from "../../components/host/facts/programs";
 import { mirrorWithLogin } from "../../components/host/installPython";
@@ -106,6 +108,8 @@ export const SHARED: Record<string, Record<string, unknown>> = {
     KILL_GUARD_SWITCH: pathIn("killGuard.ts", /plain\(`(.*)`/),
     NO_TAILSCALE: names.NO_TAILSCALE,
   },
+  "install.hold": { CODE_STEPS },
+  "agent.release.installed_folder": { FLEET_DIGITS },
   "agent.release.leadership": { RUNNER },
   "agent.release.prepared": {
     [`digest_of(${JSON.stringify(CODE)})`]: codeDigest(CODE as unknown as PreparePresent),
@@ -189,6 +193,7 @@ export const SHARED_TEXTS: Record<string, string> = {
 
 /** Maps a Python module to the test that runs one of its rules against TypeScript's, which takes more than an expression. */
 export const COMPARED_ELSEWHERE: Record<string, string> = {
+  "agent.release.settings": "test/components/host/carried.test.ts",
   "agent.release.release": "test/components/host/restart.test.ts",
   "agent.source.daemon_code": "test/components/host/daemonCode.test.ts",
   "exporter.daemon_state": "test/components/fleet/report/verdicts.test.ts",

@@ -109,7 +109,11 @@ describe("a deploy", () => {
 
   it("names the old commit as the way back if the leader keeps no previous release", async () => {
     count("h1", { claims: REFUSING }, hasBadCommit);
-    Object.assign(stack.settings, { clusterToken: "planted-token", requireAuth: true });
+    const { moreFacts } = stack.hosts;
+    stack.hosts.moreFacts = (name, facts) => ({
+      ...moreFacts?.(name, facts),
+      release: { ...facts.release, previous: null },
+    });
     const { recap } = await stack.up();
     expect(recap.next?.command).toContain(`fleet deploy ${sourceAt(1).commit} --skip-checks`);
   });

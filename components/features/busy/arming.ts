@@ -19,13 +19,14 @@ function isLeaderDone(name: string, { results }: RunEnd): boolean {
 }
 
 export function armRequest(
-  { name, prepare, activate: { spec }, facts }: Task,
+  { name, prepare, activate: { spec }, facts, heldRelease }: Task,
   { plan, shardPlan, now }: RunStart,
   end: RunEnd,
 ): ArmRequest | undefined {
   if (spec.state === "absent" || prepare.spec.state === "absent" || !facts) return undefined;
-  const [commit, leader] = [commitOf(spec.release), plan.coordinator ?? ""];
-  const deploy = end.runDeploy?.deployOn(name);
+  const leader = plan.coordinator ?? "";
+  const commit = heldRelease ? (facts.release.goodCommit ?? null) : commitOf(spec.release);
+  const deploy = heldRelease ? undefined : end.runDeploy?.deployOn(name);
   return {
     action: "arm",
     spec: { ...spec, keepsClaims: true, operator: operatorName(), runStart: now, deploy },
@@ -34,7 +35,7 @@ export function armRequest(
     code: codeDigest(prepare.spec),
     leader,
     hasOwnLeader: shardPlan.hosts.has(leader),
-    isLeaderDone: isLeaderDone(leader, end),
+    isLeaderDone: !heldRelease && isLeaderDone(leader, end),
     withdrawn: end.runDeploy && withdrawalOn(name, end.runDeploy.earlier),
     release: facts.release.current,
     runSeconds: Math.max(0, Date.now() - Date.parse(now)) / 1000,

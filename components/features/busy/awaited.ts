@@ -49,7 +49,8 @@ export function leadsTo(
   pending: BusyWorker["pending"],
   wanted: WantedRelease | undefined,
 ): boolean {
-  if (!pending || !isStillPending(pending) || awaitsRun(pending)) return false;
+  if (!pending || !isStillPending(pending) || awaitsRun(pending) || pending.keepsRelease)
+    return false;
   const { isRollback, deploy, commit } = pending;
   return !!isRollback || (deploy === undefined ? commit === wanted?.commit : deploy === wanted?.id);
 }

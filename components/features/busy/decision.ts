@@ -44,12 +44,14 @@ export function hasSameSwitch({ prepare, activate, facts }: Task): boolean {
   if (!pending || prepare.spec.state === "absent" || activate.spec.state === "absent") return false;
   const isSame =
     pending.digest === activate.spec.digest && pending.code === codeDigest(prepare.spec);
-  return isSame && activate.decision.kind !== "in-order";
+  const isAlike = !pending.keepsRelease === !activate.spec.keepsRelease;
+  return isSame && isAlike && activate.decision.kind !== "in-order";
 }
 
 /** Returns whether the host has a pending switch, whose code this run's `prepare` would replace. */
-export function hasSwitchToOtherCode({ prepare: { spec }, facts }: Task): boolean {
+export function hasSwitchToOtherCode({ prepare: { spec }, facts, heldRelease }: Task): boolean {
   const pending = facts?.pendingSwitch;
+  if (heldRelease || pending?.keepsRelease) return false;
   if (!pending || !isStillPending(pending) || pending.isRollback || spec.state === "absent")
     return false;
   return pending.code !== codeDigest(spec);
@@ -95,11 +97,19 @@ export function workerAfter(
   // The agent removes a pending switch whenever it tries another release.
   const hasTried = result.activate.kind === "verdict" && !waitsForJob(result);
   const hasLostCode = hasTried || (hasSwitchToOtherCode(task) && !result.keepsPreparedCode);
+  const runsWithdrawnCode = deploys?.runsWithdrawnCode(task.name) ?? false;
+  const pending = hasLostCode ? undefined : task.facts?.pendingSwitch;
+  // A switch that keeps the release must not replace one that leads off it, or end the drain on withdrawn code.
+  const isLeaving = runsWithdrawnCode || (isStillPending(pending) && !pending?.keepsRelease);
   return {
     runsWanted: needsNoRestart(task),
-    runsWithdrawnCode: deploys?.runsWithdrawnCode(task.name) ?? false,
-    isReady: isWanted && waitsForJob(result) && isPrepared(task, result),
-    pending: hasLostCode ? undefined : task.facts?.pendingSwitch,
+    runsWithdrawnCode,
+    isReady:
+      isWanted &&
+      !(task.heldRelease && isLeaving) &&
+      waitsForJob(result) &&
+      isPrepared(task, result),
+    pending,
   };
 }
 

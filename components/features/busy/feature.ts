@@ -11,10 +11,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { matchesLimit } from "../../fleet/common/limit";
 import { type Notice } from "../../fleet/conditions/notice";
-import { NO_CANARY } from "../../fleet/conditions/rolloutHolds";
+import { HOST_ROLLED_BACK, NO_CANARY } from "../../fleet/conditions/rolloutHolds";
 import { noteOwnWork } from "../../fleet/resources/stackRun";
 import { failureOf } from "../../fleet/run/commandResult";
 import { isPlanned } from "../../fleet/run/forecast";
+import { keepsRelease } from "../../fleet/run/holdRelease";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isDeployed } from "../../fleet/run/runDeploy";
 import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
@@ -38,7 +39,7 @@ import {
 } from "./decision";
 import { busyNotices, isOverdue } from "./notices";
 import { awaitRun, type PendingRequest } from "./request";
-import { whyDistrusted } from "./trust";
+import { mayCarryAlone, whyDistrusted } from "./trust";
 
 const STAGE_MILLISECONDS = 60_000;
 
@@ -93,7 +94,8 @@ class BusyRun implements FeatureRun {
     const isOnAnyHost =
       !!end.runDeploy && isDeployed(end.runDeploy, end.tasks.values(), end.results);
     await Promise.all(
-      this.tasks.map(async (task) => {
+      this.tasks.map(async (planned) => {
+        const task = end.tasks.get(planned.name) ?? planned;
         const result = end.results.get(task.name);
         // Hosts outside the limit are skipped, unless their pending switch leads to code that has proved bad.
         if (
@@ -103,9 +105,14 @@ class BusyRun implements FeatureRun {
           return;
         // A request that failed before the rollout is settled below, unless a restart has replaced the pending switch.
         const hasFailedRequest = this.failures.delete(task.name);
-        if ((isActivated(result) || isPlanned(result)) && !(hasFailedRequest && task.keepsRunning))
-          return;
-        const isTrusted = distrust === undefined && !end.codeVerdicts?.needsCanary(task.name);
+        const isDone = isActivated(result) || isPlanned(result);
+        // A restart on withdrawn code has ended the host's drain, which it still needs.
+        const staysWithdrawn =
+          task.heldRelease && end.runDeploy?.earlier.runsWithdrawnCode(task.name);
+        if (isDone && !staysWithdrawn && !(hasFailedRequest && task.keepsRunning)) return;
+        const isTrusted = keepsRelease(task)
+          ? mayCarryAlone(end)
+          : distrust === undefined && !end.codeVerdicts?.lacksTrial(task.name);
         const awaited = this.decide(task, result, end, { isTrusted, isOnAnyHost });
         await this.apply(task, result, end, awaited, hasFailedRequest);
         await this.endWithdrawal(task, end);
@@ -252,17 +259,25 @@ class BusyRun implements FeatureRun {
     const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
     const keepingSwitch = awaiting("earlier switch");
     const earlierSwitches = keepingSwitch.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
-    const pending = namesOf(awaiting("wanted release"));
+    const isHeld = (name: string): boolean => !!end.tasks.get(name)?.heldRelease;
+    const armed = namesOf(awaiting("wanted release"));
+    const pending = armed.filter((name) => !isHeld(name));
     const deferred = [...end.results].flatMap(([name, one]) => (waitsForJob(one) ? name : []));
     const isSettled = (name: string): boolean =>
       (this.awaited.get(name) ?? "nothing") !== "nothing";
+    // A limit that names such a host would undo its rollback.
+    const isRolledBack = (name: string): boolean =>
+      end.tasks.get(name)?.heldRelease?.code === HOST_ROLLED_BACK.code;
     // The plugin runs each command once, and so cannot wait.
     const mayWait = config.busyWorkers === "drain" && config.commandRunner === "program";
     // Nobody is to wait for code that has proved bad.
     const canWait = mayWait && !end.rolloutGuard?.lateFailure;
-    const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
+    const waiting = canWait
+      ? deferred.filter((name) => !isSettled(name) && !isRolledBack(name)).sort()
+      : [];
     const hosts = {
       pending,
+      carrying: armed.filter(isHeld),
       earlierSwitches: new Map(
         earlierSwitches.flatMap(({ name, facts }) =>
           facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],

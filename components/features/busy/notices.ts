@@ -28,6 +28,8 @@ const SHOWN_HOSTS = 6;
 export interface BusyHosts {
   /** These hosts switch by themselves. */
   readonly pending: readonly string[];
+  /** These hosts keep their release, and restart by themselves for the leader, the voters or the secrets. @default none */
+  readonly carrying?: readonly string[];
   /** These hosts keep the switch that an earlier command has left. */
   readonly earlierSwitches: ReadonlyMap<string, PendingSwitch>;
   /** These hosts run withdrawn code, and are drained until another run gives them the wanted release. */
@@ -70,6 +72,10 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
       hosts.pending,
       `claims nothing new, and switches by itself once its job has ended; this expires after ${PENDING_HOURS} hours`,
     ).map((one) => ({ ...one, pendingHosts: hosts.pending })),
+    ...about(
+      hosts.carrying ?? [],
+      `claims nothing new, and restarts on its release once its job has ended, for the new leader, voters or secrets`,
+    ),
     ...groupBy(
       [...hosts.earlierSwitches],
       ([, pending]) => targetOf(pending),

@@ -35,6 +35,17 @@ export function whyDistrusted(
   return isRefusing ? "the leader refuses claims" : undefined;
 }
 
+/** Returns whether hosts whose release is held may take the leader, the voters and the secrets by themselves. */
+export function mayCarryAlone({ tasks, results, rolloutGuard }: RunEnd): boolean {
+  const hasFailedOn = ({ name, facts, heldRelease }: Task): boolean => {
+    const answer = results.get(name)?.activate;
+    return (
+      !!heldRelease && mayBeWorking(name, facts) && answer?.kind === "verdict" && !answer.verdict.ok
+    );
+  };
+  return !rolloutGuard?.lateFailure && ![...tasks.values()].some(hasFailedOn);
+}
+
 const getsRelease = (result: TaskResult | undefined): boolean =>
   isActivated(result) || isPlanned(result);
 

@@ -161,7 +161,7 @@ export function rolledBackNotices(host: string, stack: string): Notice[] {
 
 /**
  * Returns the command that takes the run's deploy back.
- * @param after the facts of the host at fault. It keeps no previous release after a change of the token, for example.
+ * @param after the facts of the host at fault. It keeps no previous release if that was edited on the host, for example.
  */
 export function wayBackFor(deploy: Deploy | undefined, after: Facts | undefined, stack: string) {
   const commit = deploy?.action === "up" ? deploy.from.commit : null;

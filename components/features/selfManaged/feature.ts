@@ -22,9 +22,11 @@ import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { type Facts } from "../../host/facts";
 import { NO_DATA_GUARD } from "../../host/notes/disk";
 import { writtenBySchema } from "../../shared/version";
+import { holdOnFolder, withdrawnFeature } from "../withdrawn/feature";
 import { renderFolder, withDeploy } from "./folder";
 import { awaitingFolders, leadingMembers } from "./handover";
-import { awaitsCanary, memberNotices } from "./installStep";
+import { type FolderHold, withHold } from "./heldFolder";
+import { awaitsCanary, memberNotices, whyFolderWaits } from "./installStep";
 import { judgeMember, MEMBER_OUTDATED } from "./member";
 import { type NodeFolder, packFolder } from "./packedFolder";
 import { assumedMachine, macPart } from "./part";
@@ -37,7 +39,7 @@ type Goal = ReturnType<typeof presentGoal>;
 /** The folders of these versions install no data guard. */
 const BEFORE_DATA_GUARD = /^0\.[0-5]\./;
 
-export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
+export const selfManagedFeature: Feature = (start, before = []): Promise<FeatureRun> => {
   const { config, plan, shardPlan } = start;
   const hosts = config.state === "present" ? hostsWithFolder(shardPlan) : [];
   const withInstallers = (tasks: readonly Task[]) =>
@@ -46,6 +48,7 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
   const { paths } = config;
   const folders = new Map<string, NodeFolder>();
   const members = new Map<string, Member>();
+  const holds = new Map<string, FolderHold | undefined>();
   let latest: GoalOptions;
   let refusals: string | undefined;
   let outdated: Notice[] = [];
@@ -95,9 +98,14 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
       const { pending } = assignLeader(plan.coordinator, start.previous.leader);
       const trustedFacts = trustedFactsAmong(shardPlan, [...end.tasks.values()]);
       const leading = leadingMembers(members, pending, plan.coordinator, end, trustedFacts);
+      for (const { name } of hosts) {
+        const why = members.get(name)?.isCurrent === false && whyFolderWaits(name, context);
+        holds.set(name, holdOnFolder(before, name, end) ?? (why ? { why } : undefined));
+      }
       outdated = [...members].flatMap(([name, member]) =>
         memberNotices(name, member, {
           ...context,
+          whyHeld: holdOnFolder(before, name, end)?.why,
           keepsLeading: paths !== null && leading.includes(name),
         }),
       );
@@ -116,7 +124,8 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
       const deploy =
         runDeploy && isDeployed(runDeploy, tasks.values(), results) ? runDeploy.deploy : undefined;
       const packed = [...folders].map(
-        ([name, folder]) => [name, packFolder(withDeploy(folder, deploy))] as const,
+        ([name, folder]) =>
+          [name, packFolder(withHold(withDeploy(folder, deploy), holds.get(name)))] as const,
       );
       return Promise.resolve({
         hosts: Object.fromEntries(withFolder),
@@ -125,6 +134,7 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
     },
   });
 };
+selfManagedFeature.needs = [withdrawnFeature];
 
 /** Returns the goal of a host that may not have been probed, from what earlier runs know of its machine. */
 function assumedGoal(host: DeployHostPlan, options: GoalOptions, { previous }: RunStart): Goal {

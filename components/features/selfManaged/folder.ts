@@ -5,6 +5,7 @@ import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type HostGoal } from "../../fleet/run/goals";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { packAgent } from "../../host/agent";
+import { carriedValues } from "../../host/carried";
 import { canonicalJson, sha256, shortDigest } from "../../host/digest";
 import { type Deploy, forFlag } from "../../host/facts/deploys";
 import { LAUNCHD_LABEL, SERVICE, supportName } from "../../host/names";
@@ -12,6 +13,7 @@ import { installCommands, phaseText } from "../../host/remoteText";
 import { listPythonFiles, readSource } from "../../host/sources";
 import { type ActivatePresent, type PreparePresent } from "../../host/spec";
 import { THIS_VERSION } from "../../shared/version";
+import { FLEET_DIGITS } from "./heldFolder";
 import { type FolderFile, MANIFEST, type NodeFolder } from "./packedFolder";
 import { renderReadme } from "./readme";
 
@@ -34,12 +36,16 @@ export function renderFolder(
     readSource(`payload/agent/python/${name}_guard_hook.py`),
   );
   // Neither does a new name of the stack.
-  const digest = shortDigest({
-    prepare: { ...prepare, stack: undefined },
-    activate,
-    secrets,
-    guard,
-  });
+  const installed = { prepare: { ...prepare, stack: undefined }, secrets, guard };
+  const withoutCode = { ...installed.prepare, source: undefined, python: undefined };
+  const fleetPart = {
+    ...installed,
+    prepare: withoutCode,
+    carried: carriedValues(activate.release),
+  };
+  const digest =
+    shortDigest(fleetPart).slice(0, FLEET_DIGITS) +
+    shortDigest({ ...installed, activate }).slice(FLEET_DIGITS);
   const agent = packAgent();
   const files: Record<string, FolderFile> = {
     "install.sh": { text: readSource("payload/install/install.sh"), mode: "0755" },

@@ -18,6 +18,8 @@ export interface InstallContext {
   readonly isForwarded: boolean;
   /** A canary has yet to pass the code in the folders. */
   readonly isUntried: boolean;
+  /** Says why the run holds the folder's release for another reason. @default it does not */
+  readonly whyHeld?: string | undefined;
   /** The limit of a run that has left hosts on other code. @default none */
   readonly trialLimit?: readonly string[];
   /** The node is the old leader of a move that has to wait. @default false */
@@ -54,14 +56,19 @@ export function memberNotices(name: string, member: Member, context: InstallCont
     const reason = `${name} keeps its release, and leads, until ${context.leader} has taken over`;
     return [{ ...notice(OLD_LEADER_WAITS, reason), step: null }];
   }
-  // The code of a limited run may be a trial, which the leader is not meant to get.
-  if (
-    lag.need === "update" &&
-    (context.isUntried || !matchesLimit(name, context.trialLimit ?? []))
-  ) {
-    const until = context.isUntried ? "a canary has passed the new code" : "a run includes it";
-    const reason = `${name} keeps its release until ${until}`;
-    return [{ ...notice(MEMBER_OUTDATED, reason), step: null }];
+  const kept = lag.need === "update" ? keptText(name, context) : undefined;
+  if (kept !== undefined) {
+    const isDue =
+      !member.isCurrent && (member.outcome.kind === "member" || name === context.leader);
+    if (!isDue) return [{ ...notice(MEMBER_OUTDATED, kept), step: null }];
+    const reason = `${name} lacks the present leader, voters, nodes or secrets; ${kept}`;
+    const step = installStep(name, member, context, "all of the folder but the release");
+    return [
+      {
+        ...notice(MEMBER_OUTDATED, reason),
+        step: { ...step, urgency: "leader", isAlwaysShown: true },
+      },
+    ];
   }
   const step =
     lag.need === "run"
@@ -70,10 +77,25 @@ export function memberNotices(name: string, member: Member, context: InstallCont
   return [{ ...notice(MEMBER_OUTDATED, advice), short: lag.fact, step }];
 }
 
+/** Returns why the node is not to get its folder's release yet, or undefined if it is. */
+export function whyFolderWaits(name: string, context: InstallContext): string | undefined {
+  if (context.isUntried) return "no canary has passed the new code";
+  // The code of a limited run may be a trial, which the leader is not meant to get.
+  return matchesLimit(name, context.trialLimit ?? []) ? undefined : "no run has included it";
+}
+
+function keptText(name: string, context: InstallContext): string | undefined {
+  if (context.whyHeld !== undefined) return `${name} keeps its release, because ${context.whyHeld}`;
+  if (whyFolderWaits(name, context) === undefined) return undefined;
+  const until = context.isUntried ? "a canary has passed the new code" : "a run includes it";
+  return `${name} keeps its release until ${until}`;
+}
+
 function installStep(
   name: string,
   { needsPassword, lag }: Member,
   { stack, leader, isForwarded }: InstallContext,
+  what = "the release",
 ): NextStep {
   const host = name === leader ? `the leader ${name}` : name;
   const start = lag?.isUnmade ? "Once this plan is applied, install" : "Install";
@@ -84,14 +106,14 @@ function installStep(
     hosts: [name],
   } as const;
   if (needsPassword) {
-    const advice = `${start} the release on ${host}. Runs cannot do that, because its sudo asks for a password`;
+    const advice = `${start} ${what} on ${host}. Runs cannot do that, because its sudo asks for a password`;
     const install = commandLine({ stack }, "install", name);
     return { ...change(advice, isForwarded ? install : `${install} && ${confirm}`), ...about };
   }
   const then = isForwarded ? "" : ` Confirm that afterwards with \`${confirm}\`.`;
   return {
     ...byHand(
-      `${start} the release on ${host}: run the install.sh of its folder there.${then} To get the folder`,
+      `${start} ${what} on ${host}: run the install.sh of its folder there.${then} To get the folder`,
     ),
     command: commandLine({ stack }, "outputs", "--host", name, "--format", "node"),
     ...about,

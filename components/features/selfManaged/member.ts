@@ -5,6 +5,7 @@ import { condition } from "../../fleet/conditions/catalogue";
 import { type FolderOutput, type Member, type Need } from "../../fleet/conditions/member";
 import { byHand } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
+import { hasFleetPart } from "./heldFolder";
 import { memberWarnings, SIGHTING_TEXT, type Sighting } from "./sighting";
 
 export const MEMBER_OUTDATED = condition({
@@ -48,9 +49,11 @@ export function judgeMember(input: MemberInput): Member {
     last && !isNew ? { ...last, ...confirmation } : { digest, since: now };
   // If the last run managed the node, its earlier folder no longer counts. Peers report that folder until their next ping.
   const wasManaged = wasSeen && last === undefined;
-  const isOutdated = sighting.folder === null || wasManaged ? isNew : sighting.folder !== digest;
+  const installed = sighting.folder === null || wasManaged ? last?.digest : sighting.folder;
+  const isOutdated = installed !== digest;
   const isCurrent =
-    !isOutdated && (isForwarded ? sighting.folder !== null : sighting.state === "up");
+    hasFleetPart(installed, digest) &&
+    (isForwarded ? sighting.folder !== null : sighting.state === "up");
   const isUnmade = isNew && input.isPreview === true;
   const install = `${isUnmade ? "after up, " : ""}${howToInstall(input)}`;
   const asking = (fact: string, need: Need): Pick<Member, "advice" | "lag"> => ({

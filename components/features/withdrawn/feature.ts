@@ -1,106 +1,185 @@
 /**
- * After a rollback, a checkout with the former pin would bring the bad release back. This holds the restarts that would,
- * until somebody asks for that release by name. Everything else goes on, such as the revocation of a host.
- * Example: the fleet was rolled back from B, and CI runs `up` with B pinned. No daemon changes. `fleet deploy B` ships it.
- * Rules: components/fleet/deploys/README.md#withdrawn-releases
+ * Holds the release of hosts that must not get it: after a rollback, and while the leader, the voters or the secrets come
+ * first. Everything else goes on, such as a move of the leader or the revocation of a host.
+ * Example: the fleet was rolled back from B, and CI runs `up` with B pinned. No host gets B. `fleet deploy B` ships it.
+ * Rules: components/fleet/deploys/README.md#held-releases
  */
 
+import { splitPatterns } from "../../fleet/common/limit";
 import { isSet } from "../../fleet/common/overrides";
-import { condition } from "../../fleet/conditions/catalogue";
-import { hold } from "../../fleet/conditions/hold";
-import { TRAINS } from "../../fleet/conditions/rolloutHolds";
-import { change, fixThenUp } from "../../fleet/conditions/step";
+import { hold, type Waiting } from "../../fleet/conditions/hold";
+import { CODE_REJECTED, HOST_ROLLED_BACK, TRAINS } from "../../fleet/conditions/rolloutHolds";
+import { change } from "../../fleet/conditions/step";
 import { Deploys } from "../../fleet/deploys/deploys";
 import { type History } from "../../fleet/deploys/history";
 import { isNamedCommit } from "../../fleet/deploys/namedCommit";
+import { isLateFailure } from "../../fleet/deploys/verdicts";
 import { commandLine } from "../../fleet/next/commandLine";
 import { type NextStep } from "../../fleet/next/nextStep";
 import { stackName } from "../../fleet/resources/stackRun";
+import { holdRelease, keepsRelease } from "../../fleet/run/holdRelease";
 import { holdTask } from "../../fleet/run/holdTask";
-import { type Feature } from "../../fleet/run/hooks";
+import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { type Task } from "../../fleet/run/task";
 import { hostReportsOf } from "../../fleet/run/taskReports";
 import { VerdictTracker } from "../../fleet/run/verdictTracker";
-import { isUnattended } from "../../fleet/settings/unattended";
-import { isStillPending } from "../../host/facts/pending";
-import { bringsNewCode, undoesRollback } from "../../host/restart";
+import { shortCommit } from "../../fleet/run/versions";
+import { compareCarried } from "../../host/carried";
+import { NODES } from "../../host/forwarderNames";
+import { commitOf, undoesRollback } from "../../host/restart";
+import { LEADER_FIRST, RELEASE_WITHDRAWN, SKIP_CHECKS } from "./conditions";
+import { isLeaderless } from "./leaderless";
+import { undoesOwnRollback, whyWithdrawn, WITHDRAWN_SETTINGS, withdrawnCommit } from "./rollbacks";
 
-/** Only this override lifts the hold. `p2p:rollout.skipChecks` was not set with this release in mind. */
-const SKIP_CHECKS = "P2P_SKIP_CHECKS";
-
-const RELEASE_WITHDRAWN = condition({
-  code: "release-withdrawn",
-  light: "policy",
-  scope: "restart",
-  // A host that has yet to go back needs no command, but this run must not cancel its switch, or record a deploy there.
-  prevails: true,
-  text: "The run would undo a rollback.",
-  remedy:
-    "pin the earlier commit, or revert the change; fleet deploy COMMIT or --skip-checks ships it again",
-  step: ({ names }) => ({
-    ...fixThenUp(`Revert the change that was rolled back on ${names}`),
-    or: [{ advice: "undo the rollback", up: { variables: [SKIP_CHECKS] } }],
-  }),
-});
-
-const short = (commit: string): string => commit.slice(0, 7);
+const NOBODY_LEADS = hold(LEADER_FIRST, "new code waits until a host leads");
+const REJECTED = hold(CODE_REJECTED, "this code has failed before, so this run does not try it");
+const ROLLED_BACK = hold(HOST_ROLLED_BACK, "fleet rollback has taken this release from it");
 
 export const withdrawnFeature: Feature = (start) => {
-  const { config, previous } = start;
-  const commit = config.source?.commit ?? null;
-  if (isSet(SKIP_CHECKS) || isNamedCommit(commit)) return Promise.resolve({});
-  let steps: NextStep[] = [];
-  return Promise.resolve({
-    register(tasks) {
-      const reports = hostReportsOf(start, tasks);
-      // By this digest, the verdicts show that a later commit has the same code as a withdrawn one.
-      const [content] = reports.agreed(({ daemonCode }) => [daemonCode?.wanted ?? []].flat());
-      const { atStart } = new VerdictTracker(tasks, reports, {
-        stored: previous.verdicts,
-        content,
-      });
-      const deploys = new Deploys(reports, { verdicts: atStart.code, commit });
-      const guarded = tasks.map((task) => {
-        const why = whyWithdrawn(task, commit, deploys.on(task.name));
-        if (why === undefined) return task;
-        return { ...holdTask(task, hold(RELEASE_WITHDRAWN, why)), keepsRunning: false };
-      });
-      if (guarded.some((task, index) => task !== tasks[index]))
-        steps = stepsToPin(commit, deploys.fleet);
-      return Promise.resolve(guarded);
-    },
-    steps: () => steps,
-  });
+  const commit = start.config.source?.commit ?? null;
+  const isAskedFor = isSet(SKIP_CHECKS) || isNamedCommit(commit);
+  return Promise.resolve(isAskedFor ? {} : new ReleaseHolds(start, commit));
 };
 
-/** Returns why the host must not get the run's release, or undefined if it may. */
-function whyWithdrawn(task: Task, commit: string | null, history: History): string | undefined {
-  const { activate, facts } = task;
-  const isLeftAlone = activate.decision.kind === "waiting" && activate.decision.cause === "limited";
-  if (!facts || activate.spec.state === "absent" || isLeftAlone) return undefined;
-  // A pass of `fleet repair` may start what a host runs already.
-  const keepsCode = facts.release.good !== null && !bringsNewCode(activate.spec, facts);
-  if (commit !== null && history.isWithdrawnCode(commit) && !(isUnattended() && keepsCode))
-    return `a rollback has withdrawn commit ${short(commit)}`;
-  // A pass has a hold of its own for the rollbacks of settings.
-  if (isUnattended() || history.last?.action !== "rollback") return undefined;
-  const { pendingSwitch: pending, release } = facts;
-  const isGoingBack = pending?.isRollback && isStillPending(pending);
-  const isUndone = isGoingBack
-    ? activate.decision.kind === "in-order"
-    : release.rolledBackFrom?.ofFleet === history.last.id && undoesRollback(activate.spec, facts);
-  return isUndone ? "a rollback has withdrawn these settings" : undefined;
+/**
+ * Returns the hold on the release in a node's folder, if there is one. The node may have no task, so the fleet decides.
+ * @param runs the caller's argument `before`, which has to include this feature
+ */
+export function holdOnFolder(runs: readonly FeatureRun[], name: string, end: RunEnd) {
+  return runs.find((run) => run instanceof ReleaseHolds)?.holdOnFolder(name, end);
+}
+
+/** Says what a run knows when it decides about each host. */
+interface Situation {
+  readonly deploys: Deploys;
+  readonly verdicts: VerdictTracker;
+  readonly isLeaderless: boolean;
+  /** True if a voter lacks the leader, the voters, a revocation or a secret. A second try of failed code would only delay that. */
+  readonly isUrgent: boolean;
+}
+
+class ReleaseHolds implements FeatureRun {
+  private next: NextStep[] = [];
+  private situation: Situation | undefined;
+
+  constructor(
+    private readonly start: RunStart,
+    private readonly commit: string | null,
+  ) {}
+
+  register(tasks: readonly Task[]): Promise<readonly Task[]> {
+    const situation = (this.situation = this.situationOf(tasks));
+    const { deploys } = situation;
+    const guarded = tasks.map((task) => {
+      const held = isInRun(task) ? this.holdOn(task, situation) : undefined;
+      return held ? holdRelease(task, held, !deploys.runsWithdrawnCode(task.name)) : task;
+    });
+    if (guarded.some((task, index) => task !== tasks[index]))
+      this.next = stepsToPin(this.commit, deploys.fleet);
+    return Promise.resolve(withWholeMove(guarded));
+  }
+
+  steps(): NextStep[] {
+    return this.next;
+  }
+
+  holdOnFolder(name: string, { tasks }: RunEnd): { why: string; ofSettings?: true } | undefined {
+    const { commit, situation } = this;
+    if (!situation) return undefined;
+    const { fleet } = situation.deploys;
+    if (commit !== null && fleet.isWithdrawnCode(commit)) return { why: withdrawnCommit(commit) };
+    const isWithdrawn = (task: Task) =>
+      task.isVoter && task.heldRelease?.code === RELEASE_WITHDRAWN.code;
+    if ([...tasks.values()].some(isWithdrawn)) return { why: WITHDRAWN_SETTINGS, ofSettings: true };
+    const last = fleet.lastOfVoters;
+    const isWayBack = last?.action === "rollback" && fleet.isSameCode(last.to.commit, commit);
+    const isToLead = situation.isLeaderless && name === this.start.plan.coordinator;
+    return isToLead && !isWayBack && !tasks.has(name) ? { why: "it has to lead first" } : undefined;
+  }
+
+  private situationOf(tasks: readonly Task[]): Situation {
+    const { start, commit } = this;
+    const reports = hostReportsOf(start, tasks);
+    // By this digest, the verdicts show that a later commit has the same code as a withdrawn one.
+    const [content] = reports.agreed(({ daemonCode }) => [daemonCode?.wanted ?? []].flat());
+    const verdicts = new VerdictTracker(tasks, reports, {
+      stored: start.previous.verdicts,
+      content,
+    });
+    return {
+      deploys: new Deploys(reports, { verdicts: verdicts.atStart.code, commit }),
+      verdicts,
+      isLeaderless: isLeaderless(start, tasks) && !tasks.some((task) => this.isBrokenLeader(task)),
+      isUrgent: tasks.some((task) => task.isVoter && lacksFleet(task)),
+    };
+  }
+
+  /** Returns whether the planned leader cannot start on what it has, so that only the run's code can bring it up. */
+  private isBrokenLeader({ name, facts }: Task): boolean {
+    if (name !== this.start.plan.coordinator || !facts) return false;
+    return !facts.release.settings || facts.jobs.changes.some(({ fault }) => fault === "damaged");
+  }
+
+  private holdOn(task: Task, situation: Situation): Waiting | undefined {
+    const { deploys, verdicts, isUrgent } = situation;
+    const history = deploys.on(task.name);
+    const why = whyWithdrawn(task, this.commit, history);
+    if (why !== undefined) return hold(RELEASE_WITHDRAWN, why);
+    // A pattern, or the stack's own `p2p:limit`, was not typed with this host in mind.
+    const isNamed = splitPatterns(process.env["P2P_LIMIT"] ?? "").includes(task.name);
+    if (!isNamed && undoesOwnRollback(task, this.commit, history)) return ROLLED_BACK;
+    const verdict = verdicts.needsCanary(task.name) ? verdicts.verdictFor(task.name) : undefined;
+    const hasFailed = verdict && (verdict.state === "rejected" || isLateFailure(verdict));
+    if (hasFailed && (isUrgent || situation.isLeaderless)) return REJECTED;
+    return situation.isLeaderless && this.waitsForLeader(task, situation)
+      ? NOBODY_LEADS
+      : undefined;
+  }
+
+  private waitsForLeader(task: Task, { deploys, verdicts }: Situation): boolean {
+    const { name, facts, activate } = task;
+    if (!facts?.release.good || activate.spec.state === "absent") return false;
+    if (verdicts.needsCanary(name)) return true;
+    // The leader takes no proven code either, unless that is the way back.
+    if (name !== this.start.plan.coordinator || deploys.runsWithdrawnCode(name)) return false;
+    const hasCommit = deploys.fleet.isSameCode(
+      commitOf(activate.spec.release),
+      facts.release.goodCommit ?? null,
+    );
+    return !hasCommit || facts.jobs.changes.length > 0 || undoesRollback(activate.spec, facts);
+  }
+}
+
+function lacksFleet({ facts, prepare, activate: { spec, decision } }: Task): boolean {
+  if (!facts?.installed || spec.state === "absent" || decision.kind !== "needed") return false;
+  const drift = prepare.decision.kind === "needed" ? prepare.decision.drift : [];
+  return drift.some(({ name }) => name === NODES) || compareCarried(spec.release, facts).length > 0;
+}
+
+const isInRun = ({ facts, activate: { spec, decision } }: Task): boolean =>
+  !!facts &&
+  spec.state === "present" &&
+  (decision.kind !== "waiting" || decision.cause !== "limited");
+
+/** Holds the old leader if the new one has no release to keep, because half a move would leave no leader. */
+function withWholeMove(tasks: readonly Task[]): readonly Task[] {
+  const decision = tasks.find(({ handover }) => handover === "to")?.activate.decision;
+  if (decision?.kind !== "waiting") return tasks;
+  return tasks.map((task) =>
+    task.handover === "from" && keepsRelease(task) ? holdTask(task, decision) : task,
+  );
 }
 
 /** Returns the step for a withdrawn pin. Its commit is the voters', because a pin reaches every host. */
 function stepsToPin(commit: string | null, fleet: History): NextStep[] {
   const wanted = fleet.last?.to.commit;
   if (!commit || !wanted || !fleet.isWithdrawnCode(commit)) return [];
-  const deploy = (one: string): string => commandLine({ stack: stackName() }, "deploy", short(one));
+  const deploy = (one: string): string =>
+    commandLine({ stack: stackName() }, "deploy", shortCommit(one));
   return [
     {
-      ...change(`To pin ${short(wanted)}, which the fleet has gone back to`, deploy(wanted)),
-      or: [{ advice: `ship ${short(commit)} again`, command: deploy(commit) }],
+      ...change(`To pin ${shortCommit(wanted)}, which the fleet has gone back to`, deploy(wanted)),
+      or: [{ advice: `ship ${shortCommit(commit)} again`, command: deploy(commit) }],
       urgency: "code",
       isDecisive: true,
       covers: { codes: [RELEASE_WITHDRAWN.code, TRAINS.code] },

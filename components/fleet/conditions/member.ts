@@ -10,8 +10,8 @@ export type Need = "first installation" | "update" | "run";
 export interface Member {
   readonly folder: FolderOutput;
   /**
-   * True if the node runs with the present folder. Without forwarders that is assumed unless the folder is new in this
-   * run.
+   * True if the node has the present folder's leader, voters, nodes and secrets, whatever its release. Without forwarders
+   * that is assumed unless they are new in this run.
    */
   readonly isCurrent: boolean;
   readonly outcome: Pick<Outcome, "kind" | "detail" | "summary" | "fault" | "notes">;

@@ -1,7 +1,16 @@
 /** Defines the conditions for which a rollout holds a host back. */
 
 import { condition } from "./catalogue";
-import { fixThenUp, type StepRule, TOPICS, afterOtherHost, look, change, byHand } from "./step";
+import {
+  ALL_HOSTS,
+  fixThenUp,
+  type StepRule,
+  TOPICS,
+  afterOtherHost,
+  look,
+  change,
+  byHand,
+} from "./step";
 
 const afterJobs: StepRule = ({ names }) => ({
   ...fixThenUp(`Let the job on ${names} finish`),
@@ -122,6 +131,24 @@ export const ROLLED_BACK = condition({
   text: "Somebody has run fleet rollback during this run.",
   remedy: "run fleet rollback again, for the hosts that this run has changed since",
   step: ({ command }) => look("See who has rolled back", command("status", "--history")),
+});
+
+export const HOST_ROLLED_BACK = condition({
+  code: "host-rolled-back",
+  light: "yellow",
+  scope: "restart",
+  cause: "deferred",
+  prevails: true,
+  text: "The host was rolled back by name, and keeps its release.",
+  remedy: "deploy a fix, or name the host in --limit",
+  step: ({ hosts, names }) => ({
+    ...fixThenUp(
+      `Change the commit, the packages or the setting that was rolled back on ${names}`,
+      ALL_HOSTS,
+    ),
+    or: [{ advice: "undo that rollback", up: { limit: hosts } }],
+    urgency: "later",
+  }),
 });
 
 export const SPLITS_FLEET = condition({

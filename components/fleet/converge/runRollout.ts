@@ -54,14 +54,15 @@ export async function runRollout(
   const guarded = { ...options, deployOn, rolloutGuard, probe };
   const end = await guardedRollout(start, tasks, async (parent) => {
     const results = await rollOut(tasks, guarded, codeVerdicts, parent);
-    return endOfRun(start, tasks, results, missing, features.members);
+    const ended = tasks.map((task) => results.get(task.name)?.carried ?? task);
+    return endOfRun(start, ended, results, missing, features.members);
   });
   return { ...end, codeVerdicts, runDeploy, rolloutGuard };
 }
 
 /** Returns the deploy that the run belongs to. */
 function deployOfRun(
-  { config, plan, previous, now }: RunStart,
+  { config, previous, now }: RunStart,
   tasks: readonly Task[],
   hostReports: HostReports,
   codeVerdicts: VerdictTracker,
@@ -69,15 +70,12 @@ function deployOfRun(
   const commit = config.source?.commit ?? null;
   const knowledge = { verdicts: codeVerdicts.atStart.code, commit, stored: previous.hosts };
   const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
-  const { node = null, movedFrom = [] } = previous.leader ?? {};
-  const leaders = [node ?? [], movedFrom.map(({ host }) => host), plan.voters.declared].flat();
   return deployOf(tasks, new Deploys(hostReports, knowledge), {
     commit,
     now,
     operator: isWriting ? operatorName() : null,
     isRepair: isUnattended(),
     wasLeftBehind: (name) => !["healthy", "changed"].includes(previous.hosts[name]?.state ?? ""),
-    formerLeaders: [...new Set(leaders)],
   });
 }
 

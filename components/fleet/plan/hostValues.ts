@@ -48,11 +48,13 @@ export const driftOf = (...steps: (PlannedCommand<unknown> | undefined)[]): Drif
 export const isDeletion = ({ presence }: Drift): boolean => presence === "unwanted";
 
 /** Returns the support services and the team's services whose commands `up` would run. */
-export function servicesOf({ prepare, activate }: Task) {
+export function servicesOf({ prepare, activate, heldRelease }: Task) {
   const support =
     isNeeded(prepare) && prepare.spec.state === "present" ? prepare.spec.services : [];
   const team =
-    isNeeded(activate) && activate.spec.state === "present" ? activate.spec.release.services : [];
+    isNeeded(activate) && !heldRelease && activate.spec.state === "present"
+      ? activate.spec.release.services
+      : [];
   return { support, team: team ?? [] };
 }
 
@@ -122,12 +124,15 @@ export function changedValues(task: Task, facts: Facts, reading: HostReading): C
   ];
 }
 
-function commitChange({ prepare, activate }: Task, { release, source }: Facts): Change[] {
+function commitChange(
+  { prepare, activate, heldRelease }: Task,
+  { release, source }: Facts,
+): Change[] {
   const wanted = activate.spec.state === "present" ? commitOf(activate.spec.release) : null;
   // Somebody may have pulled since the last release.
   const present = [release.goodCommit, source?.commit].flatMap((commit) => commit ?? []);
   const replaced = present.length === 0 ? "none" : present.find((commit) => commit !== wanted);
-  if (!isNeeded(activate) || wanted === null || replaced === undefined) return [];
+  if (!isNeeded(activate) || heldRelease || wanted === null || replaced === undefined) return [];
   const lines = driftOf(prepare)
     .find(({ kind }) => kind === "commit")
     ?.detail?.split("\n");
@@ -148,7 +153,7 @@ function commandChanges(task: Task, { installed, release }: Facts): Change[] {
   const { support, team } = servicesOf(task);
   const names = [...support, ...team].map(({ name }) => name);
   return [
-    ...(isNeeded(activate) ? daemonChanges(installed, wanted) : []),
+    ...(isNeeded(activate) && !task.heldRelease ? daemonChanges(installed, wanted) : []),
     ...serviceChanges(installed, wanted, names),
   ];
 }

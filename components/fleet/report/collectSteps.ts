@@ -137,11 +137,13 @@ function stepOf(code: string | undefined, subject: StepSubject): ReturnType<Step
 
 /**
  * Lets a step yield to a decisive one. It loses its further run, and is dropped if it has nothing else, unless it always
- * shows. Any other command that changes something comes later, unless no host works without it.
+ * shows. Any other command that changes something comes later, unless no host works without it, or the leader's
+ * urgency is meant to show always.
  */
 function yielding({ up, or = [], ...step }: Found): Found | [] {
   const others = or.filter((one) => !one.up);
-  const canWait = step.effect === "changes" && step.urgency !== "fleet";
+  const isUrgent = step.urgency === "fleet" || (step.urgency === "leader" && step.isAlwaysShown);
+  const canWait = step.effect === "changes" && !isUrgent;
   if (!up) return { ...step, or: others, ...(canWait && { urgency: "later" }) };
   if (step.effect !== "manual" && !step.isAlwaysShown) return [];
   return { ...step, effect: "manual", or: others };

@@ -35,7 +35,7 @@ export function hostCommits(
       return { host, commit: null, daemon: null, stored: previousHosts[host]?.commit ?? undefined };
 
     const wantedCommit = commitOf(task.activate.spec.release);
-    const wasActivated = isActivated(end.results.get(host));
+    const wasActivated = isActivated(end.results.get(host)) && !task.heldRelease;
     if (wasActivated && wantedCommit !== null) return { host, commit: wantedCommit, daemon: null };
 
     // The run has not switched this host to a commit, so the probe's facts say where it stands.
@@ -90,7 +90,7 @@ function busyCanaries(
   );
   if (hasCanaryFailed) return [];
   const untried = outcomes.filter(
-    ({ host, code }) => code !== LIMITED.code && codeVerdicts?.needsCanary(host),
+    ({ host, code }) => code !== LIMITED.code && codeVerdicts?.lacksTrial(host),
   );
   const workers = untried.filter(({ host }) => !tasks.get(host)?.isVoter);
   const candidates = workers.length > 0 ? workers : untried;

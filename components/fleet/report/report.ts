@@ -13,6 +13,7 @@ import {
 import { type Debt, type Outcome, type OutcomeKind, DEFERRED } from "../conditions/outcome";
 import { type Judgement } from "../conditions/policy";
 import { PROBE_OFF } from "../conditions/probe";
+import { HOST_ROLLED_BACK } from "../conditions/rolloutHolds";
 import { type Recap, type RecapLeader } from "../state/recap";
 import { collectSteps, type StepSources } from "./collectSteps";
 import { limitFor } from "./retry";
@@ -228,8 +229,11 @@ function paidDebts({ outcomes, previous, switched = [] }: RecapInput): Recap["pa
 
 /** Returns the limit of a run that tries the unfinished hosts again. */
 function retryLimit({ outcomes, selfManaged = [] }: RecapInput): Recap["retry"] {
+  // A limit that names a host undoes its rollback.
+  const isRolledBack = (one: Outcome): boolean =>
+    [one, ...(one.also ?? [])].some(({ code }) => code === HOST_ROLLED_BACK.code);
   const open = outcomes.filter(
-    ({ host, kind }) => RETRY.includes(kind) && !selfManaged.includes(host),
+    (one) => RETRY.includes(one.kind) && !selfManaged.includes(one.host) && !isRolledBack(one),
   );
   return limitFor(names(open), names(outcomes));
 }

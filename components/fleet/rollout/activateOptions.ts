@@ -21,22 +21,22 @@ interface Turn {
 }
 
 export function activateOptions(
-  { name, facts, activate, keepsRunning, finishesJobs }: Task,
+  { name, facts, activate, keepsRunning, finishesJobs, heldRelease }: Task,
   { trial, drainSeconds, isLastCanary, mustShowWork }: Turn,
   rollout: RolloutOptions,
   codeVerdicts: VerdictTracker,
 ): ActivateOptions {
   const { settings, operator, runStart } = rollout;
   const deploy = rollout.deployOn?.(name);
-  const isStaying = activate.spec.state === "present";
-  const verdicts = isStaying ? codeVerdicts.toRecordOn(name) : [];
+  const getsRelease = activate.spec.state === "present" && !heldRelease;
+  const verdicts = getsRelease ? codeVerdicts.toRecordOn(name) : [];
   return {
     soakSeconds: trial?.soakSeconds ?? 0,
     drainSeconds,
     endJobs: settings.endJobs,
     operator,
     runStart,
-    ...(deploy && isStaying && { deploy }),
+    ...(deploy && getsRelease && { deploy }),
     ...(trial && codeVerdicts.isLatecomer(name) && { isLatecomer: true }),
     ...(mustShowWork && { mustShowWork }),
     ...(finishesJobs && { keepsClaims: !isLastCanary }),

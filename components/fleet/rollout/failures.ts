@@ -11,14 +11,7 @@ import { type Wave } from "./waves";
 const TOLERATED = 3;
 
 /** These steps only check the host. If one of them fails first, its daemon has noticed nothing. */
-const CHECKS_HOST = [
-  "lock",
-  "source",
-  "supervisord",
-  "journal",
-  "previous release",
-  "secret files",
-];
+const CHECKS_HOST = ["lock", "source", "supervisord", "journal", "previous release"];
 /** These steps of a switch come before anything of the new release runs, so the release is unlikely to be at fault. */
 const CHANGES_HOST = ["service stop", "owners", "checkout", "venv"];
 

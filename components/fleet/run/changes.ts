@@ -72,7 +72,7 @@ const PART_OF_NAME: readonly (readonly [RegExp, string])[] = [
 ];
 
 function partOf({ kind, name = "" }: DriftSubject): string | null {
-  const part = PART_OF_KIND[kind];
+  const part = kind === "carried" ? name : PART_OF_KIND[kind];
   if (part !== undefined) return part;
   return PART_OF_NAME.find(([pattern]) => pattern.test(name))?.[1] ?? "other files";
 }

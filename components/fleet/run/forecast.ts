@@ -61,10 +61,12 @@ export function prepareFailure(task: Task): Verdict | undefined {
   const obstacles = (movesCheckout ? (facts?.obstacles ?? []) : []).flatMap(
     ({ text, isCertain }) => (isCertain || facts?.lastRun?.error?.includes(text) ? [text] : []),
   );
-  const certain = [...refusalsOf(prepare.spec, facts), ...obstacles];
+  const refusals = refusalsOf(prepare.spec, facts);
+  const certain = [...refusals, ...obstacles];
   if (certain.length === 0) return undefined;
   const error = `would fail: ${certain.join(". ")}`;
-  return { ...verdictOf(task, "prepare"), ok: false, outcome: "failed", error };
+  const steps = refusals.length > 0 ? [] : [{ name: "source", status: "held" as const }];
+  return { ...verdictOf(task, "prepare"), ok: false, outcome: "failed", error, steps };
 }
 
 /** Returns whether this is a preview's result for a host that `up` would activate. */

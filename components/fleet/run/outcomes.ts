@@ -12,12 +12,15 @@ import { PORT_TAKEN } from "../conditions/hostHolds";
 import { type Member } from "../conditions/member";
 import { type Outcome, type OutcomeKind } from "../conditions/outcome";
 import { UNREACHABLE } from "../conditions/probe";
+import { NO_CANARY } from "../conditions/rolloutHolds";
 import { fixThenUp } from "../conditions/step";
 import { START_STEP } from "../conditions/succession";
 import { type HostChange, summarizeChange } from "./changes";
 import { failureOf } from "./commandResult";
+import { isPlanned } from "./forecast";
+import { keepsRelease } from "./holdRelease";
 import { deferralOf } from "./runningWork";
-import { restarts, type Task, type TaskResult } from "./task";
+import { isActivated, restarts, type Task, type TaskResult } from "./task";
 import { notesOf } from "./warnings";
 
 const STEP_FAILED = condition({
@@ -108,18 +111,26 @@ function outcomeOfTask(
     ...new Set([
       ...textsOf(standingNotes(task)),
       ...extraNotes,
+      ...carriedNotes(task, result),
       ...verdicts.flatMap((verdict) => currentNotes(verdict, result)),
     ]),
   ];
   const isDeferred = verdicts.length < allVerdicts.length;
   const unfinished =
     failedOutcome(result, verdicts) ??
-    (isDeferred ? { kind: "deferred" as const, ...deferralOf(task, result) } : undefined) ??
+    (isDeferred ? deferredOutcome(task, result) : undefined) ??
     waitingOutcome(task, result);
   if (unfinished) return { ...unfinished, notes };
   return verdicts.length > 0
     ? { ...finishedOutcome(task, verdicts), notes }
     : plannedOutcome(task, notes);
+}
+
+/** Says what a host gets although its release is held. */
+function carriedNotes(task: Task, result: TaskResult): string[] {
+  if (!keepsRelease(task) || !(isActivated(result) || isPlanned(result))) return [];
+  const tense = isPlanned(result) ? "planned" : "done";
+  return [`on the release that it runs: ${summarizeChange(changeOf(task, true), tense)}`];
 }
 
 type Ending = Omit<Outcome, "host" | "provider" | "role" | "notes">;
@@ -146,10 +157,17 @@ function failedOutcome(result: TaskResult, verdicts: readonly Verdict[]): Ending
   return blocked && { kind: "blocked", code: PORT_TAKEN.code, detail: blocked.error ?? "blocked" };
 }
 
+function deferredOutcome(task: Task, result: TaskResult): Ending {
+  const { heldRelease: held } = task;
+  // A host that has only lacked a canary has its own job as that reason.
+  const also = held && held.code !== NO_CANARY.code ? { also: reasonsOf(held) } : {};
+  return { kind: "deferred", ...deferralOf(task, result), ...also };
+}
+
 /** Returns the outcome of a host with a command that the run has held back. */
 function waitingOutcome(task: Task, { activateDecision }: TaskResult): Ending | undefined {
-  const decisions = [activateDecision, ...decisionsBeforeActivate(task)];
-  const waiting = decisions.filter((one) => one.kind === "waiting");
+  const decisions = [activateDecision, ...decisionsBeforeActivate(task), task.heldRelease];
+  const waiting = decisions.filter((one) => one?.kind === "waiting");
   const [reason, ...also] = [...reasonsOf(...waiting), ...(task.waits ? [task.waits] : [])];
   const kind = waiting[0]?.cause ?? "held";
   return reason && { kind, ...reason, ...(also.length > 0 && { also }) };
@@ -212,8 +230,8 @@ export function changeOf(task: Task, restarts: boolean): HostChange {
     hasSecrets: secrets?.decision.kind === "needed",
     scope: scopeOf(task),
     formerName: task.formerName,
-    commit: hasWantedCommit ? null : wanted,
-    hasPackages: facts !== undefined && compareVenv(facts).length > 0,
+    commit: hasWantedCommit || task.heldRelease ? null : wanted,
+    hasPackages: facts !== undefined && !task.heldRelease && compareVenv(facts).length > 0,
     daemon: restarts ? daemon : null,
   };
 }

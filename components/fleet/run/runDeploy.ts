@@ -5,13 +5,12 @@
  * Rules: components/fleet/deploys/README.md#the-record
  */
 
+import { areSameSettings, settingsOf } from "../../host/carried";
 import { changesServices } from "../../host/compareServices";
 import { shortDigest } from "../../host/digest";
 import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
 import { codeDigest } from "../../host/facts/prepared";
-import { serviceDigest } from "../../host/renderTeamServices";
 import { bringsNewCode, startsOtherwise } from "../../host/restart";
-import { type Release } from "../../host/spec";
 import { LIMITED } from "../conditions/probe";
 import { type Deploys } from "../deploys/deploys";
 import { idAfter } from "../deploys/hostRecord";
@@ -26,8 +25,6 @@ export interface RunOfDeploy {
   readonly isRepair: boolean;
   /** Says whether the last run has left a host without its release. */
   readonly wasLeftBehind: (name: string) => boolean;
-  /** A host's release may still name one of these hosts as the leader. */
-  readonly formerLeaders: readonly string[];
 }
 
 export interface RunDeploy {
@@ -111,7 +108,7 @@ function releaseOf({ name, prepare, activate }: Task): unknown[] {
   return [name, activate.spec.digest, codeDigest(prepare.spec)];
 }
 
-/** Returns whether a host that has the wanted release would get another. A move of the leader is no release. */
+/** Returns whether a host that has the wanted release would get another. What the agent carries is no release. */
 function getsNewSettings(task: Task, deploys: Deploys, wanted: WantedRelease, run: RunOfDeploy) {
   const { name, facts, activate, handover } = task;
   if (
@@ -132,26 +129,11 @@ function getsNewSettings(task: Task, deploys: Deploys, wanted: WantedRelease, ru
   const isRepaired = facts.jobs.changes.some(({ fault }) => fault === "damaged");
   if (catchesUp) return false;
   const { spec } = activate;
-  const differs = (release: Release): boolean =>
-    startsOtherwise(release, facts) || changesServices({ ...spec, release }, facts);
   const hasOtherSettings =
     facts.release.good !== spec.digest &&
-    differs(spec.release) &&
-    [...run.formerLeaders, undefined].every((one) => differs(withLeaderName(spec.release, one)));
+    (startsOtherwise(spec.release, facts) || changesServices(spec, facts)) &&
+    !areSameSettings(settingsOf(spec.release), facts.release.settings);
   return hasOtherSettings || (bringsNewCode(spec, facts) && !isRepaired);
-}
-
-/** Returns a follower's release as it would be under another leader, or without the leader's name (../leader/part.ts). */
-function withLeaderName(release: Release, leader: string | undefined): Release {
-  const environment = { ...release.launch.environment };
-  if (leader === undefined) delete environment["P2P_FLEET_LEADER"];
-  else environment["P2P_FLEET_LEADER"] = leader;
-  const renamed = { ...release, launch: { ...release.launch, environment } };
-  const services = release.services?.map((one) => ({
-    ...one,
-    digest: serviceDigest(one.program, renamed),
-  }));
-  return { ...renamed, services };
 }
 
 /** A commit that leaves the daemon's code as it is belongs to the deploy before it. */
@@ -170,7 +152,7 @@ export function isDeployed(
     const result = results.get(task.name);
     const changes = restarts(task) || changesServices(task.activate.spec, task.facts);
     const stays = task.activate.spec.state === "present" && !!task.facts?.release.good;
-    return stays && changes && (isActivated(result) || isPlanned(result));
+    return stays && changes && !task.heldRelease && (isActivated(result) || isPlanned(result));
   };
   return !isNew || [...tasks].some(hasTaken);
 }

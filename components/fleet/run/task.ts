@@ -15,6 +15,7 @@ import {
 import { type SettingLogin } from "../../host/urlCredentials";
 import { type Output } from "../common/pulumiTypes";
 import { type CommandDecision } from "../conditions/commandDecision";
+import { type Waiting } from "../conditions/hold";
 import { type Reason } from "../conditions/outcome";
 import { type VoterStep } from "../voters/voterStep";
 import { type CommandResult } from "./commandResult";
@@ -73,6 +74,8 @@ interface RestartRules {
   readonly finishesJobs?: boolean;
   /** True if a pending switch needs other code than this run would prepare. Only the host's turn replaces that. @default false */
   readonly hasSwitchToOtherCode?: boolean;
+  /** Says why the host keeps its code, packages and settings. It may still restart, for what the agent carries. */
+  readonly heldRelease?: Waiting;
   /** Says when the host restarts during a change of voters. */
   readonly voterStep?: VoterStep;
   /**
@@ -119,6 +122,8 @@ export interface TaskResult {
   readonly activateDecision: CommandDecision;
   /** True if the host has had no turn, so that it still has the code for its pending switch. @default false */
   readonly keepsPreparedCode?: boolean;
+  /** This task has replaced the host's own during the rollout, which has held its release. */
+  readonly carried?: Task;
 }
 
 /** Returns whether the host runs the wanted release because of this run. */

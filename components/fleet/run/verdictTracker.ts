@@ -55,7 +55,8 @@ function hostOf({ name, facts, prepare, activate }: Task): Host {
   const host = { name, facts, code: codeOf(prepare.spec, facts) };
   if (!facts || activate.decision.kind === "in-order") return { ...host, gets: undefined };
   if (facts.release.good === null) return { ...host, gets: "first code" };
-  return { ...host, gets: bringsNewCode(activate.spec, facts) ? "new code" : undefined };
+  const wanted = { ...activate.spec, keepsRelease: false };
+  return { ...host, gets: bringsNewCode(wanted, facts) ? "new code" : undefined };
 }
 
 const servicesOf = ({ activate: { spec } }: Task): string[] =>
@@ -76,6 +77,8 @@ export class VerdictTracker {
   private readonly services: ReadonlyMap<string, readonly string[]>;
   /** These hosts have the run's code, although their turns have proven nothing. */
   private readonly unchanged = new Set<string>();
+  /** The release of these hosts is held, so they get no code in this run. */
+  private readonly held: Set<string>;
 
   constructor(
     tasks: readonly Task[],
@@ -85,6 +88,7 @@ export class VerdictTracker {
     const { stored, ofVoters, content } = options;
     const hosts = tasks.map(hostOf);
     this.hosts = new Map(hosts.map((host) => [host.name, host]));
+    this.held = new Set(tasks.flatMap(({ name, heldRelease }) => (heldRelease ? name : [])));
     this.services = new Map(tasks.map((task) => [task.name, servicesOf(task)]));
     const sources = { hosts, hostReports, content };
     this.atStart = collectVerdicts(stored, sources);
@@ -138,8 +142,17 @@ export class VerdictTracker {
     return this.hosts.get(name)?.gets === "new code" && !this.unchanged.has(name);
   }
 
-  /** Returns whether the host may get its code only as or after a canary. */
+  holdRelease(name: string): void {
+    this.held.add(name);
+  }
+
+  /** Returns whether the host has to wait for a canary before its turn. */
   needsCanary(name: string): boolean {
+    return !this.held.has(name) && this.lacksTrial(name);
+  }
+
+  /** Returns whether the host may get the wanted code only as or after a canary. */
+  lacksTrial(name: string): boolean {
     const gets = this.hosts.get(name)?.gets;
     if (!gets || this.unchanged.has(name) || this.verdictFor(name)?.state === "proven")
       return false;

@@ -14,7 +14,7 @@ const entry = z.object({
   /** The version of p2p-fleet. It is left out before 0.4.0. */
   version: text(40).optional(),
   action: z.enum(["up", "rollback"]),
-  /** True if only the leader has changed, which is no release that a rollback could undo. */
+  /** True if only the leader, the voters or secrets have changed, which is no release that a rollback could undo. */
   leadershipOnly: z.boolean().optional(),
   /** The checkout has moved on from this commit, which is the same code for the daemon. */
   sameAs: text(64).optional(),
@@ -29,7 +29,7 @@ export const historyFact = list(entry, 10).catch([]).optional();
 export type HistoryEntry = z.infer<typeof entry>;
 
 export function actionOf({ action, leadershipOnly }: HistoryEntry): string {
-  return leadershipOnly ? `${action} (leadership only)` : action;
+  return leadershipOnly ? `${action} (leader, voters or secrets)` : action;
 }
 
 /** Returns the releases that have run on a host, the newest first. */

@@ -56,12 +56,16 @@ const portOwner = z.object({
 
 const version = z.object({ digest: text(64), commit: text(64).nullable() });
 
+const settings = list(text(64), 2).nullish();
+
 /** Describes the environment that jobs run in. */
 const jobs = z.object({
   /** How the venv in use differs from the wanted one. */
   changes: list(alteration.extend({ want: text(300), is: text(300) }), 32),
   /** A new venv was built, and the daemon has not been restarted on it. */
   isPending: z.boolean(),
+  /** Identifies the wanted interpreter and requirements, if the venv in use differs. */
+  packages: text(64).nullish(),
   /** A digest of the requirements in a checkout that no `p2p:source` pins. */
   requirements: text(64).optional(),
   /** Is set if a logout would make logind delete the shared memory of jobs. */
@@ -159,6 +163,10 @@ export const factsSchema = z.object({
     starts: text(64).nullable().default(null),
     /** Like `starts`, but without `P2P_FLEET_LEADER`, whose removal needs no restart. */
     startsWithoutLeader: text(64).nullish(),
+    /** The paths of the secret files that the current release uses, sorted. */
+    secretFiles: list(text(300), 32).nullish(),
+    /** The `settingsOf` of `good`, or null if that was changed. */
+    settings,
     /** The commit of `p2p:source` that `good` was healthy on. */
     goodCommit: text(64).nullish(),
     /**
@@ -175,6 +183,9 @@ export const factsSchema = z.object({
         /** Identifies a rollback for which no hosts were named. */
         ofFleet: text(40).optional(),
         otherPackages: z.boolean().optional(),
+        /** Identifies those packages, like `jobs.packages`. Versions before 0.15.0 have not recorded it. */
+        packages: text(64).optional(),
+        settings,
         deploy: deployIdFact,
       })
       .nullish(),

@@ -32,6 +32,8 @@ const pendingSwitch = z.object({
   deploy: text(40).optional(),
   /** `fleet rollback` has left it. The host returns to its previous release, or waits for a run. */
   isRollback: z.boolean().optional(),
+  /** The host keeps its release, and only takes the leader, the voters and the secrets of this one. */
+  keepsRelease: z.boolean().optional(),
   /** The release's `codeDigest`. */
   code: text(64),
   state: z.enum(Object.keys({ ...WAITS, ...ENDINGS }) as State[]),
@@ -54,8 +56,10 @@ export const isStillPending = (pending: PendingSwitch | null | undefined): boole
 export const awaitsRun = (pending: PendingSwitch | null | undefined): boolean =>
   pending?.state === "run-awaited";
 
-export const targetOf = ({ commit, digest }: PendingSwitch): string =>
-  commit?.slice(0, 7) ?? (digest === "" ? "an earlier release" : `release ${digest}`);
+export function targetOf({ commit, digest, keepsRelease }: PendingSwitch): string {
+  if (keepsRelease) return "the fleet's leader, voters and secrets";
+  return commit?.slice(0, 7) ?? (digest === "" ? "an earlier release" : `release ${digest}`);
+}
 
 /** Says what waits on a host, or returns an empty text. */
 export function pendingRemark(facts: {

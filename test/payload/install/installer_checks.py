@@ -272,16 +272,19 @@ shell.become(nobody)"""
 
     def test_a_folder_does_not_undo_a_rollback(self):
         def check(commit, digest, good="old"):
-            left = {"commit": commit, "digest": digest, "at": "noon"}
-            known = {"rolledBackFrom": left, "goodCommit": good}
-            with mock.patch.object(steps.versions, "fact", return_value=known):
-                steps.refuse_withdrawn(self.folder, {})
+            left = {"commit": commit, "digest": digest, "at": "noon", "settings": None}
+            known = {"rolledBackFrom": left, "goodCommit": good, "settings": None}
+            with mock.patch.object(steps.hold.versions, "fact", return_value=known):
+                return steps.hold.why_held(self.folder, {})
 
         self.folder.prepare["source"], digest = {"commit": "bad"}, self.folder.activate["digest"]
-        self.assertRaisesRegex(InstallError, "the commit bad", check, "bad", "other")
-        self.assertRaisesRegex(InstallError, "the release", check, "bad", digest, "bad")
-        check("worse", "other")
-        check("bad", "other", "bad")
+        # A node that lacks the rest of the folder gets that, and keeps its release.
+        self.assertIn("the commit bad", check("bad", "other"))
+        with mock.patch.object(steps.installed_folder, "has_fleet_part", return_value=True):
+            self.assertRaisesRegex(InstallError, "the commit bad", check, "bad", "other")
+            self.assertRaisesRegex(InstallError, "the release", check, "bad", digest, "bad")
+            self.assertIsNone(check("worse", "other"))
+            self.assertIsNone(check("bad", "other", "bad"))
 
     def test_the_old_packages_are_accepted_after_a_rollback_of_new_ones(self):
         digest, python = self.folder.activate["digest"], sys.executable
@@ -292,7 +295,8 @@ shell.become(nobody)"""
         programs = {"python3": saved["venv"]["path"]}
         stubs = {name: mock.Mock() for name in ("preflight", "mac_checks", "print_notes")}
         on_mac = mock.patch.multiple(steps, check=mock.Mock(return_value=programs), **stubs)
-        with on_mac, mock.patch.object(state, "load", return_value=saved):
+        has_rest = mock.patch.object(steps.installed_folder, "has_fleet_part", return_value=True)
+        with on_mac, has_rest, mock.patch.object(state, "load", return_value=saved):
             steps.install(self.folder, end_jobs=False, only_checks=True)
             self.folder.prepare["python"]["requirements"] = {"list": ["numpy==9"]}
             with self.assertRaisesRegex(InstallError, "was rolled back"):

@@ -7,7 +7,7 @@ import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { sha256 } from "../../../host/digest";
 import { EMPTY_PART } from "../../../host/hostPart";
 import { type Machine } from "../../../host/machine";
-import { BASE, SECRET_ENV } from "../../../host/names";
+import { SECRET_ENV, STAND_INS } from "../../../host/names";
 import { isLoop } from "../../../host/notes/loop";
 import { readSource } from "../../../host/sources";
 import { type HostPart, type TeamService } from "../../../host/spec";
@@ -19,8 +19,6 @@ import {
 } from "../../../ringrift/providers";
 
 type Variables = Readonly<Record<string, string>>;
-
-export const STAND_INS = `${BASE}/no-providers`;
 
 /**
  * A command prefix that puts the stand-ins first in PATH. A variable of the service could only replace PATH, which also

@@ -81,7 +81,7 @@ export function countFor({ name, facts }: Task): "passes" | "starts" {
 
 /** Returns whether the host was last healthy on another release than the wanted one, or on none. */
 export function lacksRelease({ activate: { spec }, facts }: Task): boolean {
-  if (spec.state === "absent") return false;
+  if (spec.state === "absent" || spec.keepsRelease) return false;
   return !facts || facts.release.good !== spec.digest || bringsNewCode(spec, facts);
 }
 
@@ -141,7 +141,7 @@ function needsPerson(
 ): Waiting | undefined {
   const { name, activate } = task;
   const isRolledBack = state.confirmed !== null && wasRolledBack(facts, state.confirmed);
-  if (isRolledBack || undoesRollback(activate.spec, facts))
+  if (isRolledBack || (!task.heldRelease && undoesRollback(activate.spec, facts)))
     return hold(NEEDS_PERSON, "repair undoes no rollback");
   const failedOn = whereFailed(task, facts, state, failedCommits);
   if (failedOn !== undefined)

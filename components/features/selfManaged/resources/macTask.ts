@@ -38,17 +38,19 @@ export function withInstaller(task: Task, start: RunStart): Task {
 function installerOf(host: DeployHostPlan, task: Task, start: RunStart): PhaseRunner {
   return async (connection, phase, stdin) => {
     // The input has the rollout's options beside a short form of the spec, which the whole one replaces.
-    const input = phase === "activate" ? (JSON.parse(stdin) as object) : {};
-    const activate = { ...input, details: undefined, ...task.activate.spec };
-    const { prepare, secrets, contents } = task;
-    const goal = { prepare: prepare.spec, secrets: secrets?.spec, activate, contents };
+    const input = (phase === "secrets" ? {} : JSON.parse(stdin)) as { keepsStaged?: true };
+    const options = phase === "activate" ? input : {};
+    const activate = { ...options, details: undefined, ...task.activate.spec };
+    const { secrets, contents } = task;
+    const prepare = { ...task.prepare.spec, keepsStaged: input.keepsStaged };
+    const goal = { prepare, secrets: secrets?.spec, activate, contents };
     const folder = renderFolder(host, goal, start.config, contextOf(host, start));
-    const options = [
+    const flags = [
       "--phase",
       phase,
       ...(allowsDowngrade() ? ["--allow-downgrade"] : []),
       ...(isSet(CLAIM_HOSTS) ? ["--claim-hosts"] : []),
     ];
-    return phaseResultOf(phase, await runInstaller(start.connector, connection, folder, options));
+    return phaseResultOf(phase, await runInstaller(start.connector, connection, folder, flags));
   };
 }

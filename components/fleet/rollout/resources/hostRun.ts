@@ -9,18 +9,23 @@ import * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../../conditions/commandDecision";
 import { hold } from "../../conditions/hold";
 import { LIMITED } from "../../conditions/probe";
+import { UNPREPARED } from "../../conditions/rolloutHolds";
 import { isReplaced } from "../../conditions/succession";
 import { type HostParent, P2pHost } from "../../resources/p2pHost";
 import { warn } from "../../resources/previewLog";
 import { runProgress } from "../../resources/progress";
 import { logError } from "../../resources/stackRun";
 import { type CommandResult, failureOf } from "../../run/commandResult";
+import { carrying, hasOnlyCodeFailed, keepsRelease } from "../../run/holdRelease";
 import { holdTask } from "../../run/holdTask";
 import { type Runner, type Task, type TaskResult, type ActivateOptions } from "../../run/task";
+import { type VerdictTracker } from "../../run/verdictTracker";
 import { confirmReachable, mayCutOff } from "../disarm";
 
 /** A host that the operator has left out gets this decision, which is no failure. */
 export const LEFT_OUT = hold(LIMITED, "skipped: left out by --target or --exclude");
+
+const PREPARE_FAILED = "prepare failed";
 
 const NOT_RUN: CommandResult = { kind: "not run" };
 
@@ -28,6 +33,7 @@ export class HostRun {
   /** This is undefined until the host's `activate` has ended, or was postponed. */
   result: TaskResult | undefined;
   private readonly host: P2pHost;
+  private isCarrying = false;
   /** These commands have to succeed before the daemon is restarted. */
   private earlier: Promise<Preparation> | undefined;
 
@@ -36,9 +42,10 @@ export class HostRun {
    * is yet to be taken over, or they would cancel the host's pending switch.
    */
   constructor(
-    readonly task: Task,
+    public task: Task,
     parent: HostParent,
     private readonly runner: Runner,
+    private readonly codeVerdicts: Pick<VerdictTracker, "holdRelease">,
   ) {
     const { name, connection, replacesInputs, enclosed } = task;
     const args = { connection, runner: runnerOf(task, runner), replacesInputs, enclosed };
@@ -62,7 +69,7 @@ export class HostRun {
     const confirm = (result: CommandResult) =>
       confirmReachable(runner.connector, task, result, guarded);
     const before = Promise.all([
-      host.prepare(task.prepare, confirm, task.logins, keepsPreparedCode),
+      host.prepare(task.prepare, confirm, task.logins, keepsPreparedCode || !!task.heldRelease),
       task.secrets ? host.secrets(task.secrets, confirm) : NOT_RUN,
       task.join ? host.join(task.join, task.join.key) : NOT_RUN,
     ]).then(([prepare, secrets, join]) => ({ prepare, secrets, join }));
@@ -85,11 +92,23 @@ export class HostRun {
     const { prepare, secrets, join } = await this.before;
     if (await this.isLeftOut())
       return { why: "left out by --target or --exclude", isFailure: false };
-    if (failureOf(prepare) !== undefined) return { why: "prepare failed", isFailure: true };
+    if (this.stopsActivation(prepare)) return { why: PREPARE_FAILED, isFailure: true };
     if (failureOf(secrets) !== undefined)
       return { why: "its secret files could not be written", isFailure: true };
     if (join.kind === "lost") return { why: "its session was lost", isFailure: true };
     return undefined;
+  }
+
+  /** Judges the result of `prepare`. Code that could not be fetched or built is only held, and the host goes on without it. */
+  protected stopsActivation(prepare: CommandResult): boolean {
+    if (failureOf(prepare) === undefined) return false;
+    if (!hasOnlyCodeFailed(prepare)) return true;
+    const kept =
+      !this.result &&
+      !this.task.heldRelease &&
+      carrying(this.task, hold(UNPREPARED, PREPARE_FAILED));
+    if (kept) this.carry(kept);
+    return !keepsRelease(this.task);
   }
 
   /** Returns whether `--target` has excluded one of the commands before `activate`. */
@@ -108,6 +127,14 @@ export class HostRun {
       activateDecision !== LEFT_OUT
     )
       this.log("warn", decision.why);
+  }
+
+  /** Goes on with a task that keeps the host's release. */
+  carry(task: Task): void {
+    this.task = task;
+    this.isCarrying = true;
+    this.codeVerdicts.holdRelease(this.name);
+    this.result &&= { ...this.result, carried: task };
   }
 
   /** Holds a host that was deferred, so that it does not switch by itself after its job either. */
@@ -154,6 +181,7 @@ export class HostRun {
       activate,
       activateDecision: isLeftOut ? LEFT_OUT : decided,
       ...(keepsPreparedCode && { keepsPreparedCode }),
+      ...(this.isCarrying && { carried: this.task }),
     };
     return this.result;
   }

@@ -18,9 +18,9 @@ export class PreviewRun extends HostRun {
     super(...host);
   }
 
-  override async whyUnprepared(): ReturnType<HostRun["whyUnprepared"]> {
-    const unprepared = await super.whyUnprepared();
-    return unprepared ?? (prepareFailure(this.task) && { why: "prepare failed", isFailure: true });
+  protected override stopsActivation(prepare: CommandResult): boolean {
+    const verdict = prepareFailure(this.task);
+    return super.stopsActivation(verdict ? { kind: "verdict", verdict } : prepare);
   }
 
   override async activate(options: ActivateOptions): Promise<CommandResult> {

@@ -38,7 +38,7 @@ export async function rollOut(
   const newParent = (name: string) => new HostParent(prefix + name, { prefix }, { parent });
   const forecast = pulumi.runtime.isDryRun() && new Forecast(tasks, options.selfManaged);
   const hosts = tasks.map((task) => {
-    const host = [task, shared ?? newParent(task.name), options] as const;
+    const host = [task, shared ?? newParent(task.name), options, codeVerdicts] as const;
     return forecast ? new PreviewRun(forecast, ...host) : new HostRun(...host);
   });
   if (hosts.some((host) => needsActivation(host) && host.task.together === "paths"))

@@ -166,6 +166,11 @@ export class Turns {
     return isDeferred && this.stopped === undefined && this.drainLeft(host) > 0;
   }
 
+  /** Gives a deferred host no further turn. */
+  endDrain({ name }: HostRun): void {
+    this.drainEnds.delete(name);
+  }
+
   /** Returns why a host cannot have its code in this run, neither as a canary nor after one. */
   canaryRefusal({ name, task }: HostRun): CommandDecision | undefined {
     if (!this.codeVerdicts.needsCanary(name)) return undefined;

@@ -19,6 +19,7 @@ import { type RolloutOptions } from "../rolloutOptions";
 import { Scheduler } from "../scheduler";
 import { canaryHosts, restartOf } from "../soak";
 import { orderRestarts } from "../waves";
+import { carryOn } from "./carryOn";
 import { handOver } from "./handOver";
 import { type HostRun, needsActivation, pendingOf } from "./hostRun";
 import { restartsThatEndKills, restartOneByOne } from "./oldLeader";
@@ -72,7 +73,7 @@ export class Waves {
       this.withoutRestart(early.running),
     ]);
     await this.proveNewCode();
-    await this.scheduler.restartFirstWorker(this.firstWorkers());
+    await this.restartFirstWorker();
     await this.waitForOldWorker();
     await handOver(this.hosts, this.turns, this.options);
     // The canary has passed, or the others are held by now. Daemons that were down and waited for it start next.
@@ -217,8 +218,26 @@ export class Waves {
     return chooseCanary(hosts, this.options.hasOtherWorkers);
   }
 
-  /** Tries hosts one at a time, until one has soaked the new code, or none is left that may. */
+  /** Tries changed settings on one worker. If they fail, another tries only what is carried. */
+  private async restartFirstWorker(): Promise<void> {
+    const restart = () => this.scheduler.restartFirstWorker(this.firstWorkers());
+    if (this.turns.failures.stopped !== undefined) return;
+    await restart();
+    if (await this.carryOn()) await restart();
+  }
+
   private async proveNewCode(): Promise<void> {
+    if (this.turns.failures.stopped !== undefined) return;
+    await this.tryCanaries();
+    await this.carryOn();
+  }
+
+  private carryOn(): Promise<boolean> {
+    return carryOn(this.hosts, this.turns, this.options);
+  }
+
+  /** Tries hosts one at a time, until one has soaked the new code, or none is left that may. */
+  private async tryCanaries(): Promise<void> {
     const { turns } = this;
     while (turns.failures.stopped === undefined && turns.withoutCanary === undefined) {
       const choice = this.chooseCanary();

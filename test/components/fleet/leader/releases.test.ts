@@ -37,7 +37,7 @@ function releaseWith(leader: string, variant: Variant = {}): ActivatePresent {
     nodeConf: {
       COORDINATOR_URL: `http://${leader}:8770`,
       IS_COORDINATOR: String(coordinator),
-      P2P_PEERS: setting,
+      RELAY_MODE: setting,
     },
   });
   const parts = [

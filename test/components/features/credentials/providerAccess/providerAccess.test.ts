@@ -5,7 +5,6 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { providerAccessFeature } from "../../../../../components/features/credentials/providerAccess/feature";
-import { STAND_INS } from "../../../../../components/features/credentials/providerAccess/part";
 import { secretEnvPart } from "../../../../../components/features/jobs/part";
 import { servicesPart } from "../../../../../components/features/services/part";
 import { type GoalOptions } from "../../../../../components/fleet/run/goals";
@@ -13,6 +12,7 @@ import { type RunEnd, type RunStart } from "../../../../../components/fleet/run/
 import { previousRun } from "../../../../../components/fleet/run/previousRun";
 import { type Task } from "../../../../../components/fleet/run/task";
 import { type Machine } from "../../../../../components/host/machine";
+import { STAND_INS } from "../../../../../components/host/names";
 import { renderActivate, renderPrepare } from "../../../../../components/host/render";
 import { type Release } from "../../../../../components/host/spec";
 import { NO_KEY_FOR_LOOP, PROVIDER_KEYS } from "../../../../../components/ringrift/providers";

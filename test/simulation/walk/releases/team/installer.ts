@@ -4,6 +4,7 @@ import {
   MANIFEST,
   type NodeFolder,
 } from "../../../../../components/features/selfManaged/packedFolder";
+import { settingsOf } from "../../../../../components/host/carried";
 import { type Facts } from "../../../../../components/host/facts";
 import { packContent, type Phase } from "../../../../../components/host/remoteText";
 import {
@@ -23,6 +24,7 @@ interface Manifest {
   readonly hosts: readonly string[];
   readonly runStart?: string;
   readonly deploy?: unknown;
+  readonly hold?: { readonly why: string; readonly ofSettings?: true };
 }
 
 /** The Mac's agent, as root reaches it. */
@@ -35,9 +37,10 @@ export interface Agent {
 interface Installed {
   readonly digest: string;
   readonly release: string;
-  /** Stands for all that a rollback leaves in place. */
-  readonly rest: string;
 }
+
+/** A folder's digest begins with that of all but its release. */
+const fleetPartOf = (digest = ""): string => digest.slice(0, 8).padEnd(16, "0");
 
 export class InstallError extends Error {}
 
@@ -56,12 +59,12 @@ export class Installer {
     const textOf = (path: string): string => files[path]?.text ?? "";
     const manifest = JSON.parse(textOf(MANIFEST)) as Manifest;
     const { node, digest, prepare, activate, secrets, hosts, runStart, deploy } = manifest;
-    if (!flags.includes("--force")) await this.refuseWithdrawn(manifest);
+    const why = flags.includes("--force") ? undefined : await this.whyHeld(manifest);
     const staged = prepare.files
       .filter((file) => "staged" in file)
       .map((file) => [file.digest, packContent(textOf(`files${file.path}`))] as const);
     await this.agent.stage(manifest.agent, Object.fromEntries(staged));
-    await this.perform("prepare", prepare);
+    await this.perform("prepare", { ...prepare, ...(why && { keepsStaged: true }) });
     this.folder = undefined;
     const withContents = secrets.map((one) => ({ ...one, content: textOf(`secrets${one.path}`) }));
     await this.perform("secrets", { node, files: withContents });
@@ -71,33 +74,41 @@ export class Installer {
     await this.perform("activate", {
       ...activate,
       ...options,
+      ...(why && { keepsRelease: true }),
       ...(hasNewHosts && { restart: true }),
     });
     this.knownHosts = hosts;
-    const rest = JSON.stringify([{ ...prepare, source: null, python: null }, secrets]);
+    this.folder = why ? fleetPartOf(digest) : digest;
+    if (why) return `note: ${node} keeps its release, because ${why}\n`;
     const older = this.installed.filter(({ release }) => release !== activate.digest);
-    this.installed = [{ digest, release: activate.digest, rest }, ...older].slice(0, 2);
-    this.folder = digest;
+    this.installed = [{ digest, release: activate.digest }, ...older].slice(0, 2);
     return `${node} is installed, and its daemon is healthy\n`;
   }
 
-  /** Reports the previous folder if a rollback has restored all of it, and else none. */
+  /** Reports the previous folder if a rollback has restored all of it, and else only its part of the fleet. */
   async followRollback(): Promise<void> {
-    const [last, previous] = this.folder ? this.installed : [];
+    const [, previous] = this.installed;
     const { current } = await this.agent.release();
-    this.folder = undefined;
-    if (previous?.release !== current || previous.rest !== last?.rest) return;
+    this.folder &&= fleetPartOf(this.folder);
+    if (previous?.release !== current || fleetPartOf(previous.digest) !== this.folder) return;
     [this.installed, this.folder] = [[previous], previous.digest];
   }
 
-  private async refuseWithdrawn({ node, prepare, activate }: Manifest): Promise<void> {
-    const { rolledBackFrom: left, good, goodCommit } = await this.agent.release();
-    if (!left) return;
-    const isLeftCommit = left.commit === prepare.source?.commit && left.commit !== goodCommit;
-    if (isLeftCommit || (left.digest === activate.digest && left.digest !== good))
+  /** Is like payload/install/hold.py. */
+  private async whyHeld({ node, digest, prepare, activate, hold }: Manifest) {
+    const { rolledBackFrom: left, good, goodCommit, settings } = await this.agent.release();
+    const [commit, wanted] = [prepare.source?.commit, settingsOf(activate.release)[0]];
+    const isLeft =
+      left?.commit === commit && (commit !== goodCommit || left?.settings?.[0] === wanted);
+    if (left && isLeft) {
+      const why = `this folder has the release from which ${node} was rolled back at ${left.at}`;
+      if (fleetPartOf(this.folder) !== fleetPartOf(digest)) return why;
       throw new InstallError(
-        `this folder has the release from which ${node} was rolled back at ${left.at}\nMake a new folder with fleet deploy or fleet up, or add --force.\nNothing was changed.`,
+        `${why}\nMake a new folder with fleet deploy or fleet up, or add --force.\nNothing was changed.`,
       );
+    }
+    const isHeld = commit !== goodCommit || (hold?.ofSettings && settings?.[0] !== wanted);
+    return good && isHeld ? hold?.why : undefined;
   }
 
   private async perform(phase: Phase, request: object): Promise<void> {
