@@ -21,6 +21,7 @@ import { IPV6_RANGE } from "./strangers";
 
 /** The hosts of hosts.yaml that have a part in the round. */
 export const LEADER = "hub-1";
+/** The stack names no standby. Its first run chooses this voter, because no other is better and its name comes first. */
 export const STANDBY = "hub-2";
 export const TRAINER = "gpu-1";
 
@@ -77,7 +78,7 @@ const STAND_IN = {
   RINGRIFT_STANDIN_JOB_WAIT_SECONDS: "30000",
 };
 
-/** The settings of `fleet init` with a standby and failover, at a faster pace. */
+/** The settings of `fleet init` with failover, at a faster pace. */
 export function stackSettings(isReal: boolean): Record<string, unknown> {
   const interval = isReal ? 15 : 3;
   const copies = Object.keys(RINGRIFT_COPIES).map((name) => [name, { interval }]);
@@ -88,7 +89,7 @@ export function stackSettings(isReal: boolean): Record<string, unknown> {
     ...(isReal
       ? { "p2p:healthSeconds": REAL_START_SECONDS }
       : { "p2p:services": { [LOOP_NAME]: { startSeconds: 2 } } }),
-    "p2p:standby": { host: STANDBY, interval: 2 * interval },
+    "p2p:standby": { interval: 2 * interval },
     "p2p:firewall": { allow: [IPV6_RANGE] },
     "p2p:repair": true,
     // A fence needs a minute at least, which the stand-in's quick round does not wait for.
