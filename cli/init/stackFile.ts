@@ -36,7 +36,7 @@ const OTHERS = `  # Environment variables of every daemon and its jobs.
   # Rented containers need one of these networks. Commands add their settings at the end of this file.
   #   Tailscale:          docs/network/tailnet.md
   #   Cloudflare tunnels: docs/network/tunnels.md
-  # For alerts, a standby and failover, see docs/start/production.md.
+  # For alerts and failover, see docs/start/production.md.
 `;
 
 export type GivenSettings = Readonly<Partial<Record<keyof typeof MEANINGS, unknown>>>;

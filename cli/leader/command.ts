@@ -24,7 +24,7 @@ export function leaderCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "With a name, it says what becomes of the leader's data. Only a standby is contacted, for the age of its copy, and the edit also works while every host is down. The next up makes the move.",
+        "With a name, it says what becomes of the leader's data. Only the voters are contacted, for the age of the standby's copy, and the edit also works while every host is down. The next up makes the move.",
         "Exit codes without a name: 0 there is one leader, or the daemons have just started, 1 there is none, more than one, or it is unknown, 2 wrong usage.",
         "Exit codes with a name: 0 the edit was shown or made, or none is needed, 1 the file cannot be used or edited safely, 2 wrong usage, or that host cannot lead.",
         "Exit codes with --accept-loss: 0 a loss or a deletion was accepted, 1 there is none, or no host could be told, 2 wrong usage.",

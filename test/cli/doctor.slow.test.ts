@@ -95,7 +95,7 @@ it("passes a sound project as documented, and changes nothing", async () => {
 
 it("lists with --production what a sound project still lacks", async () => {
   const { stdout } = await fleet(["doctor", "--production", "--offline"], "", folder, ENV);
-  expect(stdout).toMatch(/^warning +state [^]*^failed +standby .*\n +-> .*p2p:standby.host/m);
+  expect(stdout).toMatch(/^warning +state [^]*^failed +standby .*\n +-> .*npx fleet up/m);
 });
 
 it("reports several faults at once, each with what to do", async () => {

@@ -91,37 +91,23 @@ onLab("the tutorial", () => {
     "leads on to production, where the doctor misses nothing",
     async () => {
       const step = (number: number) => linesOf("docs/start/production.md", `${number}.`);
-      const [doctor = ""] = step(7);
+      const [doctor = ""] = step(5);
       const lacking = async () => {
         const { checks } = JSON.parse((await reader.run(`${doctor} --json`)).stdout) as {
           checks: Check[];
         };
         return checks.flatMap(({ name, status }) => (status === "failed" ? [name] : []));
       };
-      expect(await lacking()).toEqual([
-        "network",
-        "torch",
-        "standby",
-        "repair",
-        "timer",
-        "failover",
-      ]);
+      expect(await lacking()).toEqual(["network", "repair", "timer", "failover"]);
 
       tutorial.useCloudflare();
       await reader.paste(...step(1));
       await expectNoChanges();
       await reader.paste(...step(2));
 
-      // The lab's index has no torch.
-      writeFileSync(
-        join(tutorial.folder, "RingRift", "ai-service", "requirements-jobs.txt"),
-        "psutil\n",
-      );
-      const third = tutorial.commit("third");
       // This machine's systemd is not the lab's, so one pass stands in for the timer.
       reader.replacements["sudo systemctl enable --now fleet-repair.timer"] = "npx fleet repair";
-      await reader.paste(...[3, 4, 5, 6].flatMap(step));
-      expect(await tutorial.commitsOnHosts()).toEqual(hosts.map(() => third));
+      await reader.paste(...[3, 4].flatMap(step));
       expect(await lacking()).toEqual([]);
       await reader.paste(doctor);
       expect(await fleet.leadership(hosts)).toEqual({ leaders: ["hub-1"], granted: true });

@@ -1,7 +1,7 @@
 /**
  * The leader's ratings or data folder may vanish, for example with a replaced disk. This collects what the leader and
  * its standby report about such a loss. Pure.
- * Example: hub-1's ratings database exists, but is empty. Only the standby notices, and its report is returned.
+ * Example: hub-1's data has another ID than its copy. Only the standby notices, and its report is returned.
  * Rules: components/features/copies/README.md
  */
 
@@ -12,7 +12,7 @@ export const LOSS_REMEDY =
   "bring the data back, or make the standby the leader; fleet leader --accept-loss goes on without it (docs/operate/standby.md#a-leader-that-has-lost-its-data)";
 
 /**
- * Returns undefined without a loss. The leader detects missing files; the standby also detects emptied ratings, and reports for a self-managed leader.
+ * Returns undefined without a loss. The leader detects missing files and emptied ratings; the standby also detects replaced data, and reports for a self-managed leader.
  * @param leader undefined if it is not known who leads
  */
 export function describeLoss(
