@@ -25,12 +25,12 @@ def watch_ratings(host: Host) -> None:
 
 def repeat(chore: Callable[[Host], None], host: Host, seconds: float) -> None:
     while True:
-        time.sleep(seconds)
         try:
             with contextlib.suppress(Denied):  # Transfers are off.
                 chore(host)
         except Exception:
             log(traceback.format_exc())
+        time.sleep(seconds)
 
 
 def start_upkeep(host: Host) -> None:

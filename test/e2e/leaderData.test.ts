@@ -44,6 +44,7 @@ END`,
   beforeAll(async () => {
     fleet = await LabFleet.up(smallLab(folder, { hosts: HOSTS, voters: HOSTS }));
     await fleet.stopQuickly(HOSTS);
+    fleet.configure("p2p:standby", false);
     await work("h1");
     await fleet.mustUp();
   });

@@ -67,6 +67,9 @@ onLab("the standby", () => {
 
   it("runs no service of the leader after its reboot, and is the standby again", async () => {
     await fleet.lab.heal("c2");
+    // A chosen standby has stood in while c2 was off.
+    expect((await fleet.leadership(HOSTS)).leaders).toEqual(["h1"]);
+    await fleet.mustUp();
     expect(await statusSays("standby c2: its copy of h1's data is")).toBe(true);
     const copy = `${checkout("c2")}/data/standby/copy.json`;
     const isCurrent = async () => (await fleet.on("c2", `cat ${copy}`)).includes('"term": 3');
