@@ -7,7 +7,7 @@ import { attentionOf } from "../shared/advice/attention";
 import { loadStatus } from "../shared/advice/loadStatus";
 import { type HostStatus, type LeaderStatus } from "../shared/health/fleetStatus";
 import { leaderLines } from "../shared/health/leaderLines";
-import { standbyLine } from "../shared/health/round";
+import { type StandbyStatus } from "../shared/health/standbyLine";
 import { joinBlocks, nextLines } from "../shared/health/verdict";
 import { renderTable } from "../shared/terminal/table";
 import { colour, printJson, tableWidth } from "../shared/terminal/terminal";
@@ -17,7 +17,7 @@ export async function showLeader(options: LeaderOptions): Promise<void> {
   const { status, adviser, tellMistakes } = await loadStatus(options.file, options);
   const { hosts, leader = withoutHosts() } = status;
   if (options.json) printJson(leader);
-  else process.stdout.write(renderLeader(leader, hosts, tableWidth()));
+  else process.stdout.write(renderLeader(leader, hosts, tableWidth(), status.standby));
   if (!options.json && isBroken(leader)) {
     const [first] = sortSteps(attentionOf(status, adviser).steps);
     process.stdout.write(`\n${joinBlocks([nextLines(first ? [first] : [], tableWidth())])}`);
@@ -32,8 +32,9 @@ function withoutHosts(): LeaderStatus {
 
 export function renderLeader(
   leader: LeaderStatus,
-  hosts: readonly Pick<HostStatus, "host" | "state" | "detail" | "standby">[],
+  hosts: readonly Pick<HostStatus, "host" | "state" | "detail">[],
   width: number,
+  standby?: StandbyStatus,
 ): string {
   const follows = new Map(
     leader.followers.flatMap((group) => group.hosts.map((host) => [host, group.leader] as const)),
@@ -46,7 +47,6 @@ export function renderLeader(
     return [host, leader.leaders.includes(host) ? "leader" : "unknown", "-", problem];
   });
   const header = ["HOST", "ROLE", "FOLLOWS", "DETAIL"].map((text) => colour.bold(text));
-  const standby = standbyLine(hosts);
   return [
     ...leaderLines(leader),
     ...(standby ? [`standby  ${standby.text}`] : []),

@@ -74,7 +74,7 @@ ${notesSection(status, adviser)}${roundSection(status)}<h2>By provider</h2>
 ${providerTable(status)}
 <h2 id="${HOSTS_ID}">Hosts</h2>
 ${hostTable(status)}
-${queueTables(status.queue)}${serviceTable(hosts)}${copyTable(hosts)}</body>
+${queueTables(status.queue)}${serviceTable(hosts)}${copyTable(hosts, status.standby)}</body>
 </html>
 `;
 }

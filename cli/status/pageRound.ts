@@ -12,8 +12,8 @@ import {
   type RoundHost,
   type ServiceRow,
   serviceRows,
-  standbyLine,
 } from "../shared/health/round";
+import { type StandbyStatus } from "../shared/health/standbyLine";
 import { type Column, fold, foldedNames, hostLink, idOf, linked, small, table } from "./html";
 
 /** A longer table is folded, so that the sections after it stay near. */
@@ -88,20 +88,19 @@ export function serviceTable(hosts: readonly RoundHost[]): string {
   return `<h2>Services</h2>\n${shortTable("services", columns, rows)}\n`;
 }
 
-export function copyTable(hosts: readonly RoundHost[]): string {
+export function copyTable(hosts: readonly RoundHost[], standby?: StandbyStatus): string {
   const { summary, behind } = copyRows(hosts);
-  if (summary === "") return "";
+  if (summary === "" && !standby) return "";
   const stateCell = (row: CopyRow) =>
     `<span class="${row.failing.length > 0 ? "ill" : ""}">${linked(describeLag(row))}</span>`;
   const columns: Column<CopyRow>[] = [
     { title: "Receiver", isObvious: true, cell: ({ host }) => escapeHtml(host) },
     { title: "State", kind: "text", isObvious: true, cell: stateCell },
   ];
-  const standby = standbyLine(hosts);
   const line = standby
-    ? `<p class="${standby.isStale ? "ill" : ""}">Standby ${escapeHtml(standby.text)}</p>\n`
+    ? `<p class="${standby.isStale ? "ill" : ""}">Standby: ${escapeHtml(standby.text)}</p>\n`
     : "";
-  return `<h2>Copies</h2>\n<p>${summary}</p>\n${line}${shortTable("copies", columns, behind)}\n`;
+  return `<h2>Copies</h2>\n${summary && `<p>${summary}</p>\n`}${line}${shortTable("copies", columns, behind)}\n`;
 }
 
 function shortTable<Row>(id: string, columns: Column<Row>[], rows: readonly Row[]): string {

@@ -5,13 +5,8 @@ import { describeQueue, describeUnread } from "../../components/fleet/work/queue
 import { type Link } from "../../components/fleet/work/types";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { hostList } from "../../components/shared/hostList";
-import {
-  copyRows,
-  describeLag,
-  type RoundHost,
-  serviceRows,
-  standbyLine,
-} from "../shared/health/round";
+import { copyRows, describeLag, type RoundHost, serviceRows } from "../shared/health/round";
+import { type StandbyStatus } from "../shared/health/standbyLine";
 import { colour } from "../shared/terminal/terminal";
 import { INDENT, indentedTable, labelled, moreRows, SHOWN_ROWS } from "./section";
 
@@ -62,10 +57,13 @@ export function serviceLines(hosts: readonly RoundHost[], width: number): string
   ];
 }
 
-export function copyLines(hosts: readonly RoundHost[], width: number): string[] {
+export function copyLines(
+  hosts: readonly RoundHost[],
+  width: number,
+  standby?: StandbyStatus,
+): string[] {
   const { summary, behind } = copyRows(hosts);
   const rows = behind.map((row) => [row.host, describeLag(row)]);
-  const standby = standbyLine(hosts);
   if (summary === "" && !standby) return [];
   return [
     ...(summary === "" ? [] : [`copies   ${summary}`]),

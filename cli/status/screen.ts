@@ -91,6 +91,7 @@ function summaryLines(status: FleetStatus, adviser: Adviser, width: number): str
   const lines = {
     rollout: rollout && rollout.switching.length > 0 && describeRollout(rollout),
     voters: voters.alive >= voters.quorum && describeVoters({ voters }),
+    standby: status.standby && singleLine(status.standby.summary),
     queue: queue?.error === null && describeQueue(queue),
     repair: repair && isRepairing(repair) && describeRepair(repair),
     cost: cost && hasPrices(cost.total) && [describeSum(cost.total), ...waste].join("; "),

@@ -107,7 +107,7 @@ function sectionLines(status: FleetStatus, width: number, adviser: Adviser): str
     ...roundLines(status.round ?? [], width),
     ...queueLines(status.queue, width),
     ...serviceLines(hosts, width),
-    ...copyLines(hosts, width),
+    ...copyLines(hosts, width, status.standby),
     ...labelled(
       "problems",
       kinds.length > 0 ? [`--strict fails for ${kinds.join(", ")}`] : [],

@@ -15,6 +15,7 @@ import { observeFleet } from "../health/probeFleet";
 import { refusedHosts } from "../health/refused";
 import { rolloutOf } from "../health/rollout";
 import { recall, remember, stateFile, withSince } from "../health/since";
+import { judgeStandby } from "../health/standbyLine";
 import { printErrors, readInventory } from "../inventory/inventoryFile";
 import { positive } from "../options/positive";
 import { ownerCheck } from "../stack/ownHosts";
@@ -48,7 +49,8 @@ export async function loadStatus(
 ): Promise<LoadedStatus> {
   const subject = loadStackContext(given, options);
   const { file, planOptions, probeSeconds, guardedNames, reportFaults, divide, settings } = subject;
-  const inventory = loadInventory(readInventory(file), file, planOptions);
+  const text = readInventory(file);
+  const inventory = loadInventory(text, file, planOptions);
   const whole = inventory.plan;
   if (!whole) throw new UsageError(`${file} cannot be used`, commandLine({}, "check", file));
   const parallel = positive("--parallel", options.parallel);
@@ -82,6 +84,9 @@ export async function loadStatus(
     fleetSize: deployed.length + refusedHosts(whole, inventory).length,
     ...(rollout && { rollout }),
     ...(repair && { repair }),
+    ...(hosts.length > 0 && {
+      standby: judgeStandby(hosts, { plan, settings, inventory: text, probed: observed.facts }),
+    }),
     tunnels,
   };
   return {

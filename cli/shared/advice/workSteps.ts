@@ -236,6 +236,11 @@ export function problemStep(
     case "copy-fails":
     case "standby-stale":
     case "standby-behind": {
+      if (kind === "standby-stale" && status?.standby?.leads)
+        return withRun(
+          context,
+          change(`let another voter copy the data of ${host}, which leads now`),
+        );
       const failure = copyFailures(status?.copies ?? { rules: [] }).find(
         ({ text }) => text === problem.text,
       );

@@ -67,6 +67,7 @@ import {
   standbyRound,
 } from "./round";
 import { sinceStart, type SinceStart } from "./sinceStart";
+import { type StandbyStatus } from "./standbyLine";
 
 export interface HostStatus extends NodeStatus, HostRound, HostRelease, HostObserved, SinceStart {
   readonly host: string;
@@ -136,6 +137,8 @@ export interface FleetStatus extends FleetRound {
   readonly rollout?: Rollout;
   /** Left out unless `p2p:repair` is on, and a host that keeps its notes has answered. */
   readonly repair?: RepairStatus;
+  /** Left out where no host is deployed. */
+  readonly standby?: StandbyStatus;
   /** Whether tunnels' names are open to everyone; null if no names have access control. */
   readonly tunnels: OpenNames | null;
 }

@@ -3,15 +3,13 @@
 import { type Lag, lagOf } from "../../../components/features/copies/lag";
 import { describeLoss } from "../../../components/features/copies/loss";
 import {
-  describeCoverage,
   describeBehind,
   describeCopy,
   describeDeletion,
   isStale,
-  diskSpaceRemarks,
 } from "../../../components/features/copies/standbyCopy";
 import { judgeServices, type ServiceStatus } from "../../../components/features/services/status";
-import { counted, plural, size } from "../../../components/fleet/common/amounts";
+import { counted, plural } from "../../../components/fleet/common/amounts";
 import {
   workAlerts,
   type WorkAlerts,
@@ -190,20 +188,6 @@ export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind
   const kept = all.flatMap((row) => displacedNotes(row).map((note) => `; on ${row.host}, ${note}`));
   const more = kept.length > 1 ? `; likewise on ${plural(kept.length - 1, "other host")}` : "";
   return { summary: summary + wait + pace + (kept[0] ?? "") + more, behind };
-}
-
-/** Describes the standby's copy, or returns undefined if no standby has answered. */
-export function standbyLine(
-  hosts: readonly RoundHost[],
-): { text: string; isStale: boolean } | undefined {
-  const { host, standby } = hosts.find((one) => one.standby) ?? {};
-  if (!standby) return undefined;
-  const { kept, isStale } = standby;
-  const keeps = kept
-    ? `; it keeps ${plural(kept.files, "deleted file")} (${size(kept.bytes)})`
-    : "";
-  const remarks = diskSpaceRemarks(standby).map((text) => `; it ${text}`);
-  return { text: `${host}: ${describeCoverage(standby)}${keeps}${remarks.join("")}`, isStale };
 }
 
 /** Describes a receiver's lag, with what holds it up, unless that is among the problems. */

@@ -2,6 +2,7 @@
 
 import { describeMove } from "../../../../cli/leader/data";
 import { hostRound, judgeRound } from "../../../../cli/shared/health/round";
+import { judgeStandby } from "../../../../cli/shared/health/standbyLine";
 import { copyTable } from "../../../../cli/status/pageRound";
 import { copyLines } from "../../../../cli/status/roundText";
 import { renderRules } from "../../../../components/features/copies/part";
@@ -28,6 +29,36 @@ const COPY: StandbyCopy = {
   error: null,
   generations: 2,
 };
+
+function fleetOf(voters = "a, b, c", ofLeader = "") {
+  const host = (n: number, more = "") =>
+    `{ ssh_host: 192.0.2.${n}, p2p_public_host: 192.0.2.${n}, ringrift_path: /r/ai-service, p2p_enabled: true${more} }`;
+  const hosts = [
+    host(1, `, role: coordinator${ofLeader}`),
+    host(2),
+    host(3, ", gpu: H100"),
+    host(4),
+  ];
+  const entries = hosts.map((one, at) => `  ${"abcd"[at]}: ${one}\n`).join("");
+  const inventory = `p2p_voters: [${voters}]\nhosts:\n${entries}`;
+  return { inventory, plan: loadInventory(inventory, "hosts.yaml").plan! };
+}
+
+function hostsWith(standby: StandbyCopy, host = "b") {
+  const facts = { transfers: { copies: { running: true, rules: [], standby } } };
+  return [{ host, ...hostRound({ ...facts, teamServices: {} } as unknown as Facts) }];
+}
+
+const probed = (...names: string[]) =>
+  new Map(names.map((name) => [name, { transfers: {} } as Facts]));
+
+const lineOf = (hosts: ReturnType<typeof hostsWith>, more = {}) =>
+  judgeStandby(hosts, {
+    ...fleetOf(),
+    settings: read("").settings,
+    probed: probed("a", "b", "c"),
+    ...more,
+  });
 
 describe("the setting", () => {
   it("is a name, a mapping or false, and on by default", () => {
@@ -58,12 +89,8 @@ describe("the setting", () => {
   });
 
   it("takes a voter that does not train", () => {
-    const host = (n: number, more = "") =>
-      `{ ssh_host: 192.0.2.${n}, p2p_public_host: 192.0.2.${n}, ringrift_path: /r/ai-service, p2p_enabled: true${more} }`;
-    const hosts = [host(1, ", role: coordinator"), host(2), host(3, ", gpu: H100"), host(4)];
-    const entries = hosts.map((one, at) => `  ${"abcd"[at]}: ${one}\n`).join("");
-    const { plan } = loadInventory(`p2p_voters: [a, b, c]\nhosts:\n${entries}`, "hosts.yaml");
-    expect(["a", "b", "c", "d", "nobody"].map((name) => whyNoStandby(name, plan!))).toEqual([
+    const { plan } = fleetOf();
+    expect(["a", "b", "c", "d", "nobody"].map((name) => whyNoStandby(name, plan))).toEqual([
       expect.stringMatching(/^a leads/),
       undefined,
       expect.stringMatching(/^c trains/),
@@ -88,27 +115,63 @@ describe("the copy", () => {
   });
 
   it("is in the status, and a problem once it is stale", () => {
-    const hostsWith = (standby: StandbyCopy) => {
-      const facts = { transfers: { copies: { running: true, rules: [], standby } } };
-      return [{ host: "b", ...hostRound({ ...facts, teamServices: {} } as unknown as Facts) }];
-    };
     const fresh = hostsWith(COPY);
-    expect(copyLines(fresh, 100)).toContain("standby  b: its copy of a's data is 40 s old");
+    expect(copyLines(fresh, 100, lineOf(fresh))).toContain(
+      "standby  b: its copy of a's data is 40 s old",
+    );
     expect(judgeRound(fresh, new Map(), undefined, {})).toEqual({});
     const stale = hostsWith({ ...COPY, ageSeconds: 1200, error: "<full>" });
     expect(judgeRound(stale, new Map(), undefined, {}).problems).toEqual([
       { kind: "standby-stale", host: "b", text: "its copy of a's data is 20 min old: <full>" },
     ]);
-    expect(copyTable(stale)).toMatch(/<p class="ill">Standby b: .* 20 min old: &.*full/);
+    expect(copyTable(stale, lineOf(stale))).toMatch(
+      /<p class="ill">Standby: b: .* 20 min old: &.*full/,
+    );
     const kept = { files: 1, bytes: 1 };
     const deletion = { ...kept, paths: ["games.db"], seconds: 5 };
     const behind = { files: 1, seconds: 700, error: "elo.db: too large" };
     const lacking = hostsWith({ ...COPY, kept, deletion, behind });
-    expect(copyLines(lacking, 100).join()).toContain("it keeps 1 deleted file");
+    expect(lineOf(lacking).text).toContain("it keeps 1 deleted file");
     expect(judgeRound(lacking, new Map(), undefined, {}).problems).toMatchObject([
       { kind: "large-deletion", text: expect.stringContaining("games.db") as string },
       { kind: "standby-behind", text: expect.stringContaining("elo.db") as string },
     ]);
+  });
+
+  it("is no problem while it is the first, or lacks games or a folder, but status names those", () => {
+    const first = hostsWith({ ...COPY, source: null, ageSeconds: null, isFirst: true });
+    const missing = { files: 1, paths: ["data/games/a.db"], error: "no room" };
+    const lacking = hostsWith({
+      ...COPY,
+      parts: [{ kind: "games", ageSeconds: null, bytes: 9, missing }],
+    });
+    expect(judgeRound([...first, ...lacking], new Map(), undefined, {})).toEqual({});
+    expect(lineOf(first).summary).toBe("b: its first copy is under way");
+    expect(
+      lineOf(lacking, fleetOf(undefined, ", storage_paths: { models: /mnt/m }")),
+    ).toMatchObject({
+      summary: "b: its copy of a's data is 40 s old; no copy of games, /mnt/m",
+      text: expect.stringMatching(/data.games.a.db.*no room; no copy of .mnt.m$/) as string,
+    });
+  });
+
+  it.each<[object, string]>([
+    [{}, "one copy: the next up chooses a voter"],
+    [{ settings: read("false").settings }, "one copy: p2p:standby is false"],
+    [{ settings: read("", { transfers: "off" }).settings }, "one copy: a standby needs transfers"],
+    [
+      { probed: new Map([["a", { transfers: { copies: { standby: { leads: true } } } }]]) },
+      "one copy: a leads now, and the next up chooses another voter",
+    ],
+    [fleetOf("a"), "one copy: the fleet has no second voter"],
+    [{ probed: probed("a", "b") }, "keeps a copy; not known of c"],
+    [{ settings: read("b").settings, probed: probed("a") }, "b: it does not answer"],
+  ])("has a line in the status if only the leader or a worker reports one (%#)", (more, text) => {
+    const hosts = [...hostsWith({ ...COPY, leads: true }, "a"), ...hostsWith(COPY, "d")];
+    expect(lineOf(hosts, more)).toMatchObject({
+      host: null,
+      summary: expect.stringContaining(text) as string,
+    });
   });
 
   it("is described by fleet leader NAME, or what stays behind", () => {
