@@ -6,17 +6,21 @@ import { isMapping } from "./mapping";
 
 export const HIDDEN = "(hidden)";
 
-const PASSWORD_NAME = /pass(word|wd|phrase)|(^|[^a-z]|ssh)(pass|pwd|pw)$/;
-const SECRET_NAME = /secret|tokens?(?![a-z])|credential|webhook|(api|private|access)_?key|key$/;
+const PASSWORD_NAME = /pass(word|wd|phrase|code)|(^|[^a-z]|ssh)(pass|pwd|pw)$/;
+/** An author, an authority and a bypass are no secrets. */
+const SECRET_NAME =
+  /secret|credential|webhook|auth(?!or(?!i[sz]ation))|(api|private|access)_?key|(tokens?|keys?|dsn|(?<!by)pass)(?![a-z])/;
+/** Matches the kinds of keys that are public, or that only name something. */
+const HARMLESS_KEY = /(ssh|host|public|pub|authorized|storage|config)_?keys?/g;
 /** Matches names that sound secret, but are those of a public key, a path, a switch or an ID. */
 const HARMLESS_NAME =
-  /(ssh|host|public|pub|storage|config)_?key$|[^a-z](id|file|path|dir|name|seconds|ttl|enabled)$/;
+  /(ssh|host|public|pub|storage|config)_?key$|[^a-z](id|file|path|dir|name|seconds|ttl|enabled|generation|type|mode|method|sock)$/;
 /** Matches switches, placeholders, variables, and the stand-in that a service gets in place of a provider's key. */
 const NO_VALUE = /^(|on|off|yes|no|true|false|none|null|~|<.*>|\$\{.*\}|withheld-by-p2p-fleet)$/i;
 const VARIABLE = /^\$[A-Z_][A-Z\d_]*$/;
 const NUMBER = /^\d{1,5}(\.\d+)?$/;
-/** Base64 may begin with a slash too, so a path has two parts or more, and none that looks random. */
-const FILE = /^(~|\.\.?|file:\/{0,2}|\/[\w.@-]+)(\/[\w.@ -]*)+$/;
+/** Base64 may begin with a slash too, so a path is one plain word, or has several parts, of which none looks random. */
+const FILE = /^(~|\.\.?|file:\/{0,2}|\/[\w.@-]+)(\/[\w.@ -]*)+$|^\/[a-z]+$/;
 /** Matches long words of letters and digits, such as keys have. */
 const RANDOM = /\b(?=\w*\d)(?=\w*[a-z])\w{24,}/i;
 
@@ -27,6 +31,7 @@ const SECRET_TEXTS: readonly RegExp[] = [
   SECRET_VALUE,
   /\b(gh[pousr]_|github_pat_|glpat-|xox[abp]-|hf_)[\w-]{20}/,
   /hooks\.slack\.com|\/webhooks\//i,
+  /(^bearer|authorization\W{1,4}(bearer|basic))( |%20)[\w.~+/=-]{8}/i,
   // This is a login whose password has a space or a slash.
   /https?:\/\/[^/]{0,256}@|:\/\/[^/:]{0,128}:(?!\d+\/).{0,256}@/is,
   // This is an option, a variable of a command, or a part of an address's query.
@@ -37,13 +42,17 @@ const PROXY_LOGIN = /^[^\s:@/]+:\S+@/;
 const isSecretText = (text: string): boolean =>
   hasLogin(text) || SECRET_TEXTS.some((pattern) => pattern.test(text));
 
-/** @param name is a key, a variable or an option. It may have the keys above it in front, as in `credentials.github`. */
+/**
+ * Hosts apply this rule to what they quote. test/payload/secretRule.test.ts compares the two.
+ * @param name is a key, a variable or an option. It may have the keys above it in front, as in `credentials.github`.
+ */
 export function isSecret(name: string, value: string): boolean {
   const [words, text] = [name.replace(/(?<=[a-z])(?=[A-Z])|-/g, "_").toLowerCase(), value.trim()];
   if (isSecretText(text) || (words.includes("proxy") && PROXY_LOGIN.test(text))) return true;
   if (HARMLESS_NAME.test(words) || NO_VALUE.test(text) || VARIABLE.test(text)) return false;
   if (FILE.test(text) && !RANDOM.test(text)) return false;
-  return PASSWORD_NAME.test(words) || (SECRET_NAME.test(words) && !NUMBER.test(text));
+  if (PASSWORD_NAME.test(words)) return true;
+  return SECRET_NAME.test(words.replace(HARMLESS_KEY, "")) && !NUMBER.test(text);
 }
 
 /** Returns a value's name for `isSecret`. What a host or a service is called says nothing about its values. */

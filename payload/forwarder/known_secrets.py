@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 import re
 from typing import Iterable, Iterator, Mapping
 from urllib.parse import quote, quote_plus, unquote
@@ -25,16 +24,60 @@ FIELD = (
     r"""(?i)(?:key|token|secret|pass(?:word|phrase)?)["']? ?[:=] ?"""
     r"""("(?:[^"\\\n]|\\.)*"|[^\s,;&]+)"""
 )
-# Matches the names of variables that suggest a secret. It has the words of hosts/secrets.ts.
-SECRET_NAME = r"(?i)auth|credential|key|pass|secret|token|webhook|dsn|(?<![a-z])pwd?$"
+
+# hosts/secrets.ts explains these patterns, and test/payload/secretRule.test.ts compares the rules.
+PASSWORD_NAME = r"pass(word|wd|phrase|code)|(^|[^a-z]|ssh)(pass|pwd|pw)$"
+SECRET_NAME = (
+    r"secret|credential|webhook|auth(?!or(?!i[sz]ation))|(api|private|access)_?key"
+    r"|(tokens?|keys?|dsn|(?<!by)pass)(?![a-z])"
+)
+HARMLESS_KEY = r"(ssh|host|public|pub|authorized|storage|config)_?keys?"
+HARMLESS_NAME = (
+    r"(ssh|host|public|pub|storage|config)_?key$"
+    r"|[^a-z](id|file|path|dir|name|seconds|ttl|enabled|generation|type|mode|method|sock)$"
+)
+NO_VALUE = r"(?i:|on|off|yes|no|true|false|none|null|~|<.*>|\$\{.*\}|withheld-by-p2p-fleet)"
+VARIABLE = r"\$[A-Z_][A-Z\d_]*"
+NUMBER = r"\d{1,5}(\.\d+)?"
+FILE = r"(?a)(~|\.\.?|file:/{0,2}|/[\w.@-]+)(/[\w.@ -]*)+|/[a-z]+"
+RANDOM = r"(?ia)\b(?=\w*\d)(?=\w*[a-z])\w{24,}"
+SECRET_TEXTS = (
+    r"-----BEGIN [A-Z ]*PRIVATE KEY-----|\btskey-[a-z]+-\w|\bAKIA[0-9A-Z]{16}\b",
+    r"\b(gh[pousr]_|github_pat_|glpat-|xox[abp]-|hf_)[\w-]{20}",
+    r"(?i)hooks\.slack\.com|/webhooks/",
+    r"(?i)(^bearer|authorization\W{1,4}(bearer|basic))( |%20)[\w.~+/=-]{8}",
+    r"(?is)https?://[^/]{0,256}@|://[^/:]{0,128}:(?!\d+/).{0,256}@",
+    r"(?i)((token|secret|password|api[_-]?key|[?&](key|sig))="
+    r"""|--[\w-]{0,40}(token|secret|password) )["']?[^\s"'$(/~-]\S{3}""",
+)
+PROXY_LOGIN = r"[^\s:@/]+:\S+@"
+
+
+def is_secret_by_name(name: str, value: str) -> bool:
+    """Returns whether the name suggests a secret, and the value is no switch, number or path."""
+    words, text = re.sub(r"(?<=[a-z])(?=[A-Z])|-", "_", name).lower(), value.strip()
+    if re.search(HARMLESS_NAME, words) or re.fullmatch(f"{NO_VALUE}|{VARIABLE}", text):
+        return False
+    if re.fullmatch(FILE, text) and not re.search(RANDOM, text):
+        return False
+    if re.search(PASSWORD_NAME, words):
+        return True
+    is_named = re.search(SECRET_NAME, re.sub(HARMLESS_KEY, "", words))
+    return bool(is_named) and not re.fullmatch(NUMBER, text)
+
+
+def is_secret(name: str, value: str) -> bool:
+    text = value.strip()
+    if "proxy" in name.lower() and re.match(PROXY_LOGIN, text):
+        return True
+    return is_secret_by_name(name, text) or any(re.search(one, text) for one in SECRET_TEXTS)
 
 
 def in_variables(variables: Mapping[str, str]) -> Iterator[str]:
-    """Yields the secrets among plain variables. Switches and the paths of files are none."""
+    """Yields the secrets among plain variables. An address stays readable without its password."""
     for name, value in variables.items():
         yield from re.findall(PASSWORD, value)
-        is_path = value.startswith("/") and os.path.exists(value)
-        if re.search(SECRET_NAME, name) and value.lower() not in ("true", "false") and not is_path:
+        if is_secret(name, re.sub(PASSWORD, "://", value)):
             yield value
 
 

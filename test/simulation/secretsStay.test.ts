@@ -1,6 +1,6 @@
 /** Secrets of the inventory and of encrypted addresses reach neither other hosts, nor plans, nor the state. */
 
-import { createHash } from "node:crypto";
+import { createHash, createHmac } from "node:crypto";
 import { type RegisterResourceRequest } from "@pulumi/pulumi/proto/resource_pb";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { recapOf, screensOf } from "../components/fleet/plan/screens";
@@ -37,6 +37,9 @@ it("keeps the inventory's secrets on the controller", async () => {
   const stack = newStack();
   await stack.up();
   stack.edit("w1", { ssh_password: "planted-1", ssh_pass: "planted-2", ...TOKEN });
+  stack.edit("h1", {
+    p2p_env: { METRICS_AUTHORIZATION: "Bearer planted-4", PROMETHEUS_BASIC_AUTH: "team:planted-5" },
+  });
   stack.edit("w2", { p2p_env: { WANDB_API_KEY: "planted-3" } });
   expect(JSON.stringify(await recapOf(stack, "preview"))).not.toContain("planted");
   await stack.up();
@@ -45,6 +48,41 @@ it("keeps the inventory's secrets on the controller", async () => {
   // The one host that the variable is meant for still gets it.
   const variables = stack.hosts.all().map(({ active }) => active?.release.launch.environment);
   expect(variables.flatMap((one) => one?.["WANDB_API_KEY"] ?? [])).toEqual(["planted-3"]);
+});
+
+it("stores no fast digest of a secret variable, and keeps the slow one when the root changes", async () => {
+  const variables = { RESTIC_PASSWORD: "summer2026" };
+  const stack = newStack({ secretEnv: { h2: variables } });
+  await stack.up();
+  const fast = createHmac("sha256", JSON.stringify(variables)).update("p2p secret env");
+  expect(JSON.stringify(stack.outputs)).not.toContain("summer2026");
+  expect(stateOf(stack)).not.toContain(fast.digest("hex").slice(0, 8));
+  const files = () => [...new Set(stateOf(stack).match(/secret-env-\w{8}/g))];
+  const before = files();
+  expect(before).toHaveLength(1);
+  stack.settings["identitySecret"] = "n".repeat(40);
+  await stack.up();
+  expect(files()).toEqual(before);
+});
+
+it("names the secret variables that a host gets for the first time", async () => {
+  const stack = newStack({ secretEnv: { WANDB_API_KEY: "planted-1" } });
+  await stack.up();
+  stack.edit("c6", {});
+  const plan = await planOf(stack);
+  expect(plan).toMatch(/^ {2}c6:\n( {4}.*\n)* {4}gets the secret variable WANDB_API_KEY$/m);
+  expect(plan.match(/gets the secret/g)).toHaveLength(1);
+  expect(plan).not.toContain("planted");
+  expect((await stack.up()).recap.notices).toContain("c6 got the secret variable WANDB_API_KEY");
+
+  // A new value is no news, and a host that is down gets its new variable later.
+  stack.settings["secretEnv"] = { WANDB_API_KEY: "planted-2", "w*": { HF_TOKEN: "planted-3" } };
+  const news = async () => (await stack.up()).recap.notices?.filter((one) => / got /.test(one));
+  stack.hosts.faults.set("w2", "off");
+  expect(await news()).toEqual(["w1 got the secret variable HF_TOKEN"]);
+  stack.hosts.faults.clear();
+  expect(await news()).toEqual(["w2 got the secret variable HF_TOKEN"]);
+  expect(await news()).toEqual([]);
 });
 
 it("gives the service tokens of a whole copy to the leader alone, in a private file", async () => {

@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 import re
-from typing import Any, Iterator, Mapping
+from typing import Any, Iterator, Mapping, Sequence
 
 from agent import journal, state
 from agent.paths import CURRENT, SUPPORT
@@ -19,18 +19,24 @@ from forwarder import known_secrets
 from forwarder.known_secrets import BLANK
 
 # These patterns find secrets by their shape. Group 1 is kept, and the rest of the match is masked.
-PATTERNS = (
-    journal.LOGIN,
-    r"(?i)(\b(?:bearer|basic) )[\w.~+/=-]{8,}",
-    r"""(?i)((?:key|token|secret|pass(?:word|wd|phrase)?|credentials?|auth)["']?(?:=|: ?| = ))"""
-    # The lookahead spares error messages such as "cannot get token: no module named x".
-    r"""(?!(?<=: )(?:name|cannot|unable|no|module|API|'\w+' object) )"""
-    r"""(?:"[^"\n]*"|'[^'\n]*'|[^\s,;&]+)""",
-    r"""(?i)(--[\w-]{0,40}(?:key|token|secret|password)(?:["'], ["']| ))[^\s"']+""",
+LOGINS = (journal.LOGIN, r"(?i)(\b(?:bearer|basic) )[\w.~+/=-]{8,}")
+TOKENS = (
     r"(hooks\.slack\.com/|/webhooks?/)\S+",
     r"(://[^\s?]{1,300}\?)\S+",
     r"()(?<![A-Za-z\d])(?=[A-Za-z]*\d[A-Za-z]*\d)[A-Za-z\d]{20,}",
     r"()\bA[KS]IA[A-Z\d]{16}",
+)
+VALUE = r"""("[^"\n]*"|'[^'\n]*'|[^\s,;&]+)"""
+# These pairs find a name, which is group 1, and the value that follows it.
+NAMED_VALUES = (
+    (r"""(?<![\w-])([A-Z\d_]+)(?:=|["']: ?)""", VALUE),
+    (
+        r"(?i)(?<![\w-])([\w-]*(?:key|token|secret|pass(?:word|wd|phrase)?|credentials?|auth))"
+        r"""["']?(?:=|: ?| = )""",
+        # The lookahead spares error messages such as "cannot get token: no module named x".
+        r"(?i)(?!(?<=: )(?:name|cannot|unable|no|module|API|'\w+' object) )" + VALUE,
+    ),
+    (r"""(?i)(--[\w-]{0,40}(?:key|token|secret|password))(?:["'], ["']| )""", r"""([^\s"']+)"""),
 )
 
 
@@ -70,10 +76,32 @@ def merged(*versions: str) -> str:
     return "".join(BLANK if BLANK in column else column[0] for column in zip(*versions))
 
 
-def blank_patterns(text: str) -> str:
-    for pattern in PATTERNS:
+def blank_values(text: str, name_pattern: str, value_pattern: str) -> str:
+    """Blanks the values that their names make secrets. One that stays may contain further names."""
+    characters, values, done = list(text), re.compile(value_pattern), 0
+    for name in re.finditer(name_pattern, text):
+        # Most names are harmless with any value, and the rest of a long line is not read for them.
+        if name.end() < done or not known_secrets.is_secret_by_name(name[1], "text"):
+            continue
+        value = values.match(text, name.end())
+        if value and known_secrets.is_secret_by_name(name[1], value[1].strip("\"'()[]}:")):
+            start, done = value.span()
+            characters[start:done] = BLANK * (done - start)
+    return "".join(characters)
+
+
+def blank_shapes(text: str, patterns: Sequence[str]) -> str:
+    for pattern in patterns:
         text = re.sub(pattern, lambda found: found[1].ljust(len(found[0]), BLANK), text)
     return text
+
+
+def blank_patterns(text: str) -> str:
+    # The user of a login may look like a secret's name, and a long name may look like a token.
+    text = blank_shapes(text, LOGINS)
+    for name_pattern, value_pattern in NAMED_VALUES:
+        text = blank_values(text, name_pattern, value_pattern)
+    return blank_shapes(text, TOKENS)
 
 
 def redact(text: str, secrets: list[str] | None = None) -> str:

@@ -83,6 +83,31 @@ class Quotes(OnHost):
     def test_keep_the_error_after_an_unclosed_quote(self):
         self.assertIn("ValueError", redaction.redact('token="abc\nValueError: "no"'))
 
+    def test_keep_the_cause_of_an_error(self):
+        variables = {"GOOGLE_APPLICATION_CREDENTIALS": "/srv/gone/gcs.json", "MAX_TOKENS": "1024"}
+        launch = {"environment": {**variables, "AUTHOR": "training"}, "workingDirectory": "/gone"}
+        secrets = redaction.secrets_of({"launch": launch})
+        for text in (
+            "FileNotFoundError: [Errno 2] No such file or directory: '/srv/gone/gcs.json'",
+            "CUDA out of memory. Tried to allocate 1024.00 MiB",
+            "ValueError: no training data for config_key=hex8_2p",
+            "failed: {'config_key': 'hex8_2p', 'MAX_TOKENS': 1024}",
+            "['train.py', '--config-key', 'hex8_2p'] failed",
+            "connect(credentials='/srv/a.json', token=None, missing_keys=['conv'])",
+        ):
+            self.assertEqual(redaction.redact(text, secrets), text)
+
+    def test_have_no_secret_beside_a_harmless_value(self):
+        for text in (
+            "config_key=a|token=hush",
+            "config_key='a token=hush'",
+            "env METRICS_AUTHORIZATION=hush run",
+            "{'HF_TOKEN_PROD': 'hush'}",
+            "auth: Bearer hushhushhush",
+            "a1b2c3d4e5f6g7h8i9j0token=hush",
+        ):
+            self.assertNotIn("hush", redaction.redact(text, []))
+
 
 class Records(OnHost):
     def test_of_an_older_agent_are_redacted_when_they_are_read(self):
