@@ -407,6 +407,8 @@ for (const [title, start, obstacle] of [
       world.stack.edit("h2", { ssh_host_key: key, p2p_env: { NEW: "1" } });
       expect([await up(), world.stack.states()["h2"]]).toEqual([[], state]);
       world.stack.edit("h2", { ssh_host_key: pinned, p2p_env: undefined });
+      // Another key has revoked the host's certificate.
+      if (key) world.stack.edit("h2", { p2p_key_generation: 2 });
     });
 
     it("keep nothing of ours when they are retired", async () => {

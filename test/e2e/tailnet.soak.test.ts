@@ -201,6 +201,7 @@ onLab("a tailnet with faults", () => {
     await runChecked("copy a disk", ["sh", "-ec", `cd ${from}; cp -a --parents ${places} ${to}`]);
     await fleet.on("h3", "systemctl daemon-reload; systemctl start ringrift-p2p-tailscaled");
     fleet.edit(["hosts", "h3", "status"], "ready");
+    fleet.edit(["hosts", "h3", "p2p_key_generation"], 2);
     expect(both(await fleet.pulumi("preview", "--diff"))).toContain(
       "copied with another machine's disk → its own",
     );

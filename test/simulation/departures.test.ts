@@ -41,7 +41,19 @@ it("neither dials nor counts a host after its uninstall, and changes no resource
   expect((await up()).said).toContain("Fleet: red (1 of 1 worker is unreachable)");
 });
 
-it.each([{ ssh_port: 2222 }, { ssh_host: "192.0.2.77" }, { ssh_jump: "h1" }, { status: "ready" }])(
+it("still knows of the uninstall after a run from an outdated checkout", async () => {
+  const { stack, up, giveBack } = await retiring();
+  await up();
+  giveBack();
+  stack.edit("c5", { status: "ready" });
+  expect(await up()).toMatchObject({ isDialled: false, light: "yellow" });
+  stack.edit("c5", { status: "retired" });
+  expect(await up()).toMatchObject({ isDialled: false, light: "green" });
+});
+
+const RETURNING = { status: "ready", p2p_key_generation: 2 };
+
+it.each([{ ssh_port: 2222 }, { ssh_host: "192.0.2.77" }, { ssh_jump: "h1" }, RETURNING])(
   "dials it again after the edit %j",
   async (edit) => {
     const { stack, up } = await retiring();
@@ -64,7 +76,7 @@ it("accepts the uninstall that an earlier version has recorded", async () => {
 it("uninstalls a host again that a run without a saved state has deployed", async () => {
   const { stack, up } = await retiring();
   const { outputs } = await up();
-  stack.edit("c5", { status: "ready" });
+  stack.edit("c5", RETURNING);
   await up();
   stack.outputs = { ...outputs };
   stack.edit("c5", { status: "retired" });

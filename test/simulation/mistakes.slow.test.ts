@@ -6,7 +6,7 @@ import { sshConnector } from "../../components/host/sshConnector";
 import { withoutWaiting } from "./stack";
 import { runCommand } from "./walk/commands";
 import { type Machine } from "./walk/machine";
-import { type Fleet, World } from "./walk/world";
+import { type Fleet, SHARD, World } from "./walk/world";
 
 jest.mock("../../components/host/sshConnector");
 withoutWaiting();
@@ -27,8 +27,8 @@ beforeEach(async () => {
 });
 afterEach(() => world.close());
 
-async function up(variables: Record<string, string> = {}) {
-  const { lines, outputs } = await runCommand(world, { verb: "up", stack: "prod", variables });
+async function up(variables: Record<string, string> = {}, stack = "prod") {
+  const { lines, outputs } = await runCommand(world, { verb: "up", stack, variables });
   return { outputs, light: outputs?.recap.light, said: lines.join(" ") };
 }
 
@@ -56,6 +56,31 @@ function drop(...names: string[]): void {
 function powerOff(...names: string[]): void {
   for (const name of names) machine(name).isOn = false;
 }
+
+it.each([
+  ["one stack", ["prod"]],
+  ["a shard", ["prod", SHARD]],
+])(
+  "gives a revoked host nothing back in %s, even if its entry is ready again",
+  async (_, stacks) => {
+    if (stacks.includes(SHARD)) {
+      prod.settings["shard"] = { stacks: { prod: "", [SHARD]: "c*" } };
+      world.states.set(SHARD, new Map());
+    }
+    const upAll = async () => {
+      const first = await up();
+      const last = stacks.includes(SHARD) ? await up({}, SHARD) : first;
+      return { ...first, state: last.outputs?.hosts["c7"]?.state };
+    };
+    await upAll();
+    prod.edit("c7", { status: "terminated" });
+    await upAll();
+    prod.edit("c7", { status: "ready" });
+    const outdated = await upAll();
+    expect(outdated.state).toBe("held");
+    expect(admitted(outdated)).toEqual(["c4", "c5", "c6", "h1", "h2", "h3"]);
+  },
+);
 
 describe("entries that vanish", () => {
   const VOTERS = ["h1", "h2", "h3"];

@@ -151,6 +151,18 @@ it("does not trust a revoked voter's issuer of guests again", async () => {
   expect(list().guests?.issuers).toEqual(after);
 });
 
+it("makes no folder for a revoked self-managed node", async () => {
+  await deploy();
+  stack.edit("m1", { p2p_managed: false, ssh_host_key: undefined });
+  outdated = structuredClone(stack.entries);
+  expect((await stack.up()).outputs.hosts["m1"]?.folder).toBeDefined();
+  delete stack.entries["m1"];
+  await stack.up();
+  const { outputs } = await upOutdated();
+  expect([admitted("m1"), outputs.hosts["m1"]?.folder]).toEqual([undefined, undefined]);
+  expect(stack.states()["m1"]).toBe("held");
+});
+
 it("revokes nothing for a pause, a missing pin or a run that leaves the host out", async () => {
   await deploy();
   const before = list().nodes;

@@ -20,8 +20,9 @@ export function isUninstalled(
   { hosts, sshHosts }: Partial<Pick<PlainOutputs, "hosts" | "sshHosts">>,
 ): boolean {
   const [address, last] = [uninstallAddress(host), host && hosts?.[host.name]];
-  if (!host || address === undefined || last?.state !== "absent") return false;
+  if (!host || address === undefined || !last) return false;
   if (last.uninstalledAt !== undefined) return last.uninstalledAt === address;
   // Versions before 0.10.0 recorded only `ssh_host`.
-  return last.action === "skip" && sshHosts?.[host.name] === host.connection?.host.toLowerCase();
+  const isClean = last.state === "absent" && last.action === "skip";
+  return isClean && sshHosts?.[host.name] === host.connection?.host.toLowerCase();
 }

@@ -30,6 +30,10 @@ export const departuresFeature: Feature = (start) => {
     ],
     outputs(_, { hosts }) {
       const clean = Object.entries(hosts).flatMap(([name, host]) => {
+        // An outdated entry is held without a login, so the machine stays as clean as it was.
+        const last = start.previous.hosts[name]?.uninstalledAt;
+        if (last && start.revoked?.has(name))
+          return [[name, { ...host, uninstalledAt: last }] as const];
         const address = uninstallAddress(plan.hosts.get(name));
         if (address === undefined || host.state !== "absent") return [];
         const uninstalledAt = relisted.includes(name) ? null : address;
