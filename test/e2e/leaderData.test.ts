@@ -11,7 +11,9 @@ import { smallLab } from "./smallLab";
 jest.setTimeout(1_800_000);
 
 const HOSTS = ["h1", "h2", "h5"];
-const DATABASES = "data/elo_progress.db data/games/canonical_hex8_2p.db";
+const RATINGS = "data/elo_progress.db";
+const DATABASES = `${RATINGS} data/games/canonical_hex8_2p.db`;
+const COLLECTED = "data/collected/vast-1/data/selfplay";
 
 onLab("a move of the leader", () => {
   const folder = mkdtempSync(join(tmpdir(), "leader-data-"));
@@ -45,7 +47,9 @@ END`,
     fleet = await LabFleet.up(smallLab(folder, { hosts: HOSTS, voters: HOSTS }));
     await fleet.stopQuickly(HOSTS);
     fleet.configure("p2p:standby", false);
-    await work("h1");
+    for (const host of ["h1", "h2"]) await work(host);
+    const command = ["sh", "-c", `exec sleep 3600 <${RATINGS}`];
+    fleet.configure("p2p:services", { reader: { command, hosts: "h2", startSeconds: 1 } });
     await fleet.mustUp();
   });
   afterAll(async () => {
@@ -53,9 +57,21 @@ END`,
     rmSync(folder, { recursive: true });
   });
 
-  it("takes the ratings and the games along", async () => {
+  it("waits for a program that has the successor's database open, but not for its service", async () => {
+    await inCheckout("h1", `mkdir -p ${COLLECTED} && echo rescued >${COLLECTED}/games.jsonl`);
+    const reader = await inCheckout("h2", `{ sleep 3600 <${RATINGS} >/dev/null 2>&1 & echo $!; }`);
     await choose("h2");
+    const { stdout } = await fleet.up();
+    expect(stdout.replaceAll(/\s+/g, " ")).toContain(
+      `is open on h2; end process ${reader} (sleep)`,
+    );
+    expect((await fleet.leadership(HOSTS)).leaders).toEqual(["h1"]);
+    await inCheckout("h2", `kill ${reader}`);
+  });
+
+  it("takes the ratings and the games along", async () => {
     await fleet.mustUp();
+    expect(await inCheckout("h2", `cat ${COLLECTED}/games.jsonl`)).toBe("rescued");
     expect((await fleet.leadership(HOSTS)).leaders).toEqual(["h2"]);
     expect(await workOn("h2")).toEqual(["h1", "h1"]);
   });
