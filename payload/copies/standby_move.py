@@ -145,7 +145,7 @@ def prefetch(host: Host, standby: Standby, old: str | None) -> str | None:
     now = latest_leader(host, standby, [name], 0)
     if now is None:
         return silence
-    more = f" ({len(errors) - 1} more did not arrive)" if len(errors) > 1 else ""
+    more = f" (and {len(errors) - 1} more)" if len(errors) > 1 else ""
     return errors[0] + more if now.tenure.serves or now.trouble else None
 
 

@@ -60,7 +60,7 @@ class Move(WithGames):
 
     def test_a_model_that_does_not_fit_holds_it_too(self):
         self.fill(86)
-        self.assertRegex(self.prefetch(LEADS, LEADS), rf"^{MODEL}: .*\(1 more did not arrive\)$")
+        self.assertRegex(self.prefetch(LEADS, LEADS), rf"^{MODEL}: .*\(and 1 more\)$")
 
     def test_nothing_holds_it_once_the_old_leader_has_stopped(self):
         self.fill(80)
