@@ -236,7 +236,7 @@ hosts:
     expect(await look()).toEqual(first);
     expect([existsSync(page), readFileSync(page, "utf8")]).toEqual([
       true,
-      expect.stringContaining("0 of 1 nodes healthy"),
+      expect.stringContaining("0 of 1 host healthy"),
     ]);
     rmSync(folder, { recursive: true });
   });

@@ -69,7 +69,7 @@ it("lets no error text of a worker add a row, or markup", async () => {
   const { stdout } = await fleet("status", "--html", "page.html");
   expect(stdout).not.toMatch(/\u001b|^w9/m);
   const page = readFileSync(join(hosts.folder, "page.html"), "utf8");
-  expect(page).toContain("5 of 5 nodes healthy, 1 problem<");
+  expect(page).toContain("5 of 5 hosts healthy, 1 problem<");
   expect([page.includes("<img"), page.includes("&#60;img")]).toEqual([false, true]);
 });
 

@@ -167,9 +167,9 @@ function symptomsOf({ names, members }: AlikeFindings<FleetTrouble & HostFinding
   ];
 }
 
-/** Among equally urgent causes, a full disk comes first, because it may defeat the other remedies, and then a daemon that is down. */
+/** Among equally urgent causes, a full disk comes first, because it may defeat the other remedies, and then a daemon that is down. A forwarder's log is read last. */
 const placeOf = ({ topic }: Pick<FleetTrouble, "topic">, host: HostStatus | undefined): number =>
-  topic === "disk" && host?.storage ? 0 : topic === "state" ? 1 : 2;
+  topic === "disk" && host?.storage ? 0 : topic === "state" ? 1 : topic === "forwarder" ? 3 : 2;
 
 /** Hosts with the same text may need different steps. That for a host without a login depends on its provider. */
 function kindOf(

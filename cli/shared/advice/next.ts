@@ -111,11 +111,14 @@ function firstStep(explanation: Explanation, context: StepContext): NextStep | u
       ? about("certificate")
       : leaderCertificateStep(host, context),
     ...basic.map((one) => obstacleStep(one, explanation, context)),
-    ...causes.flatMap(({ topic }) => (topic === "stale-keys" ? [] : about(topic))),
+    ...causes.flatMap(({ topic }) =>
+      topic === "stale-keys" || topic === "forwarder" ? [] : about(topic),
+    ),
     ...(isDown ? [about("state")] : []),
     about("training"),
     ...obstacles.map((one) => obstacleStep(one, explanation, context)),
     ...problems.map(about),
+    causes.some(({ topic }) => topic === "forwarder") ? about("forwarder") : undefined,
     ...failedChecks.map((check) => checkStep(check, context)),
     codeNeedOf(status, codeIn(context)) === "step" ? about("code") : undefined,
     status.staleKeys && about("stale-keys"),

@@ -107,7 +107,8 @@ function hostTroubles(
   return [
     ...disk,
     ...certificate,
-    ...trouble("forwarder", paths?.problem ? [paths.problem] : []),
+    // A forwarder without a certificate names that as its own problem too.
+    ...trouble("forwarder", paths?.problem && !fault ? [paths.problem] : []),
     ...trouble("obstacle", [
       ...(isOwn && paths?.verdict === "cut off" ? [describePaths(paths)] : []),
       ...(gpu?.problem ? [`GPU: ${gpu.problem}`] : []),
@@ -191,8 +192,6 @@ class Causes {
     if (typeof topic !== "string" && LOSSES.includes(topic.kind)) return this.firstAlike(trouble);
     if (topic === "obstacle") return this.voterBehind(trouble);
     if (topic === "state" && this.hosts.get(host)?.selfManaged) return this.missingWitness;
-    if (topic === "forwarder" && this.find(host, "certificate"))
-      return this.find(host, "certificate");
     const disk = this.find(host ?? this.leader, "disk");
     if (disk && this.followsFromDisk(trouble)) return disk;
     return typeof topic === "string"
