@@ -1,6 +1,7 @@
 # The fleet's jobs for GitLab. Read docs/operate/pull-requests.md first: the job preview has root on every host.
 variables:
   NPM_CONFIG_YES: "false" # npx never fetches "fleet", which is somebody else's name at the registry
+  GIT_DEPTH: "0" # the check needs the merge request's base, and runs the history of the stack's file
 default:
   image: pulumi/pulumi-nodejs
   before_script: [npm ci]
@@ -11,7 +12,6 @@ default:
 check:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
-  variables: { GIT_DEPTH: "0" } # fetches the base of the merge request, with which the check compares
   script: [npx fleet ci check --stack prod]
 preview:
   extends: .hosts

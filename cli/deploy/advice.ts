@@ -146,7 +146,9 @@ function forMac(
 
 function pushNewPin(deployment: Deployment): NextStep[] {
   if (!hasNewCommit(deployment)) return [];
-  const advice = `Commit and push ${deployment.file}. Until then, an up from another checkout ships ${short(deployment.pinned)} again`;
+  // Only a deploy that the voters have recorded keeps the old pin from shipping.
+  const effect = deployment.limit ? `ships ${short(deployment.pinned)} again` : "holds every host";
+  const advice = `Commit and push ${deployment.file}. Until then, an up from another checkout ${effect}`;
   return [{ ...byHand(advice, undefined, "later"), isAlwaysShown: true }];
 }
 

@@ -7,7 +7,7 @@
 import { withShownInputs } from "../../components/features/confirmation/shownInputs";
 import { splitPatterns } from "../../components/fleet/common/limit";
 import { DETAILS_VARIABLE } from "../../components/fleet/common/recapFile";
-import { withNamedRef } from "../../components/fleet/deploys/namedCommit";
+import { withDeployedCommit, withNamedRef } from "../../components/fleet/deploys/namedCommit";
 import { type ForOptions } from "../shared/options/forOption";
 import { applyLimit, type LimitOptions } from "../shared/options/limitOption";
 import { stackForPulumi } from "../shared/stack/choice";
@@ -109,7 +109,9 @@ async function planAndShip(asked: Attempt, options: DeployOptions): Promise<Depl
     return { code: 1, steps: lacksWait ? [waitStep(deployment)] : [] };
 
   const shipment = { stack, deployment, settings, editedFiles, editedInputs: watchPreviews() };
-  return deployment.awaited?.length ? shipAfterWait(shipment, options) : ship(shipment, options);
+  return withDeployedCommit(deployment.target.commit, () =>
+    deployment.awaited?.length ? shipAfterWait(shipment, options) : ship(shipment, options),
+  );
 }
 
 /** Finds the commit, and prints the plan for it. */
@@ -131,7 +133,9 @@ async function plan(
   const mayWait = options.waitForCanary === true || settings.rollout.drainSeconds === 0;
   const request = { stack, pin, isNamed: ref !== undefined, mayWait, busy };
   return withTarget(await repositoryOf(stack), ref, (target, compare) =>
-    showPlan({ ...request, compare }, { ...given, target }),
+    withDeployedCommit(target.commit, () =>
+      showPlan({ ...request, compare }, { ...given, target }),
+    ),
   );
 }
 

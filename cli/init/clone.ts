@@ -3,9 +3,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { ownSetting } from "../../components/shared/pulumiFiles/ownSetting";
 import { isRecord, parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { replaceFile } from "../shared/fileEdits/replaceFile";
-import { ownSetting } from "../shared/stack/editSetting";
 import { namesakesOf } from "../shared/stack/name";
 import { PulumiSession } from "../shared/stack/session";
 import { UsageError } from "../shared/terminal/usageError";

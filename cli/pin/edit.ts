@@ -1,9 +1,10 @@
 /** Writes a pin into the text of a stack's settings file. Pure. */
 
 import { MACHINE_TYPES, type ProgramName, PROGRAMS } from "../../components/host/pinnedPrograms";
+import { ownSetting } from "../../components/shared/pulumiFiles/ownSetting";
 import { type Pin } from "../shared/programPins/pins";
 import { PinError } from "../shared/programPins/site";
-import { type SettingEdit, ownSetting, writeSetting } from "../shared/stack/editSetting";
+import { type SettingEdit, writeSetting } from "../shared/stack/editSetting";
 
 /**
  * Returns the text with the program's pin.

@@ -2,10 +2,10 @@
 
 import { LIMITED } from "../../components/fleet/conditions/probe";
 import { TOPICS } from "../../components/fleet/conditions/step";
+import { pinStateOf } from "../../components/fleet/deploys/pinState";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { isCommitId } from "../../components/host/facts/deploys";
-import { pinStateOf } from "../shared/health/code";
 import { keepNewPin } from "../shared/mac/installSteps";
 import { type HostSelection, type Probes, type Reached } from "../shared/restarts/hostSelection";
 import {

@@ -73,6 +73,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+          fetch-depth: 0 # the history of the stack's file tells a revert from an outdated pin
       - uses: ./.github/actions/fleet # zizmor: ignore[self-repository] GitHub Enterprise Server knows no other syntax
         with:
           ssh-key: ${{ secrets.FLEET_SSH_KEY }}
@@ -116,6 +117,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+          fetch-depth: 0 # the history of the stack's file tells a revert from an outdated pin
       - uses: ./.github/actions/fleet # zizmor: ignore[self-repository] GitHub Enterprise Server knows no other syntax
         with:
           ssh-key: ${{ secrets.FLEET_SSH_KEY }}
@@ -148,6 +150,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+          fetch-depth: 0 # the history of the stack's file tells a revert from an outdated pin
       - uses: ./.github/actions/fleet # zizmor: ignore[self-repository] GitHub Enterprise Server knows no other syntax
         with:
           ssh-key: ${{ secrets.FLEET_SSH_KEY }}
@@ -178,6 +181,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+          fetch-depth: 0 # the history of the stack's file tells a revert from an outdated pin
       - uses: ./.github/actions/fleet # zizmor: ignore[self-repository] GitHub Enterprise Server knows no other syntax
         with:
           ssh-key: ${{ secrets.FLEET_SSH_KEY }}

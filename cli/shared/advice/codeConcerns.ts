@@ -1,13 +1,14 @@
 /** Words which hosts lack the wanted commit, and whether they get it by themselves. Pure. */
 
 import { look } from "../../../components/fleet/conditions/step";
+import { type PinState } from "../../../components/fleet/deploys/pinState";
 import { trialOn } from "../../../components/fleet/deploys/trials";
 import { type NextStep } from "../../../components/fleet/next/nextStep";
 import { shortCommit } from "../../../components/fleet/run/versions";
 import { hungTraining } from "../../../components/fleet/work/idleTraining";
 import { awaitsRun, describePending, isStillPending } from "../../../components/host/facts/pending";
 import { alike } from "../health/alike";
-import { type FleetCode, type PinState } from "../health/code";
+import { type FleetCode } from "../health/code";
 import { type Concern } from "../health/concern";
 import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
 import { codeNeedOf, lastFailureOn, switchesByItself } from "../health/hostNeeds";

@@ -3,6 +3,7 @@
 import { look, change, byHand } from "../../../components/fleet/conditions/step";
 import { type Deploys } from "../../../components/fleet/deploys/deploys";
 import { idAfter } from "../../../components/fleet/deploys/hostRecord";
+import { pinStateOf } from "../../../components/fleet/deploys/pinState";
 import { endedTrials } from "../../../components/fleet/deploys/trials";
 import { commandLine, type CommandScope } from "../../../components/fleet/next/commandLine";
 import { type NextStep } from "../../../components/fleet/next/nextStep";
@@ -10,7 +11,6 @@ import { shortCommit } from "../../../components/fleet/run/versions";
 import { type Facts } from "../../../components/host/facts";
 import { isCommitId } from "../../../components/host/facts/deploys";
 import { hostList } from "../../../components/shared/hostList";
-import { pinStateOf } from "../health/code";
 import { lacksSpace } from "../../../components/host/facts/storage";
 import { type ReleaseMove } from "../restarts/rollbackPlan";
 import { stepInRollback } from "../restarts/rollbackSteps";

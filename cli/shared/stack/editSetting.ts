@@ -1,28 +1,13 @@
 /** Reads and writes one setting in the text of a stack's file. Pure. */
 
 import { isDeepStrictEqual } from "node:util";
-import { parseDocument } from "yaml";
 import { parseJson } from "../../../components/shared/json";
-import { isRecord, normalizeKey } from "../../../components/shared/pulumiFiles/projectFile";
+import { ownSetting, valuesOf } from "../../../components/shared/pulumiFiles/ownSetting";
+import { isRecord } from "../../../components/shared/pulumiFiles/projectFile";
 import { withValue } from "../fileEdits/change";
 import { setPath } from "../fileEdits/setPath";
 
 export type SettingEdit = readonly [path: readonly string[], value: string | boolean];
-
-/** Parses a text and resolves every alias. Returns undefined if the text is no YAML. */
-function valuesOf(text: string): unknown {
-  const document = parseDocument(text, { merge: true });
-  return document.errors.length > 0 ? undefined : JSON.parse(JSON.stringify(document.toJS()));
-}
-
-/** Finds a setting in the file itself, under any key that Pulumi takes for it. */
-export function ownSetting(text: string, name: string): { key: string; value: unknown } {
-  const values = valuesOf(text);
-  const config = isRecord(values) && isRecord(values["config"]) ? values["config"] : {};
-  const full = `p2p:${name}`;
-  const key = Object.keys(config).find((one) => normalizeKey("p2p", one) === full) ?? full;
-  return { key, value: config[key] };
-}
 
 /**
  * Sets keys within one setting.

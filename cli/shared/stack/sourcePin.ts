@@ -3,11 +3,12 @@
 import { readFileSync } from "node:fs";
 import { commandLine } from "../../../components/fleet/next/commandLine";
 import { parseJson } from "../../../components/shared/json";
+import { ownPin } from "../../../components/shared/pulumiFiles/ownSetting";
 import { isRecord } from "../../../components/shared/pulumiFiles/projectFile";
 import { replaceFile } from "../fileEdits/replaceFile";
 import { UsageError } from "../terminal/usageError";
 import { readStackConfig } from "./config";
-import { ownSetting, writeSetting } from "./editSetting";
+import { writeSetting } from "./editSetting";
 import { requireEnvironment } from "./files";
 import { siblingOf } from "./name";
 import { askIfLocked } from "./session";
@@ -32,10 +33,8 @@ export function readPin(stack: string): SourcePin {
       `${commandLine({ stack: siblingOf(stack, shard["voters"]) }, "deploy")}, and then ${commandLine({ stack }, "up")}`,
     );
   const text = readFileSync(file, "utf8");
-  const { value } = ownSetting(text, "source");
-  const own = typeof value === "string" ? parseJson(value) : value;
-  const commit = isRecord(own) ? own["commit"] : undefined;
-  if (typeof commit === "string") return { file, text, commit };
+  const commit = ownPin(text);
+  if (commit !== undefined) return { file, text, commit };
   throw new UsageError(
     `${file} does not set p2p:source.commit as plain text, so the commit cannot be written there`,
     "set p2p:source in that file, and encrypt at most its repository: docs/operate/releases.md#versions-of-the-daemon",

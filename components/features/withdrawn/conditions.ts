@@ -21,6 +21,16 @@ export const RELEASE_WITHDRAWN = condition({
   }),
 });
 
+export const PIN_REPLACED = condition({
+  code: "pin-replaced",
+  light: "policy",
+  scope: "restart",
+  prevails: true,
+  text: "A later fleet deploy has replaced the pinned commit, and this checkout has never had its pin.",
+  remedy: "pull once that deploy is pushed; fleet deploy COMMIT goes back",
+  step: ({ names }) => fixThenUp(`Update this checkout, whose pin would take ${names} back`),
+});
+
 export const LEADER_FIRST = condition({
   code: "leader-first",
   light: "yellow",

@@ -1,22 +1,19 @@
 /**
- * Holds the release of hosts that must not get it: after a rollback, and while the leader, the voters or the secrets come
+ * Holds the release of hosts that must not get it: after a rollback, from an outdated checkout, and while the leader, the voters or the secrets come
  * first. Everything else goes on, such as a move of the leader or the revocation of a host.
  * Example: the fleet was rolled back from B, and CI runs `up` with B pinned. No host gets B. `fleet deploy B` ships it.
  * Rules: components/fleet/deploys/README.md#held-releases
  */
 
+import * as pulumi from "@pulumi/pulumi";
 import { splitPatterns } from "../../fleet/common/limit";
 import { isSet } from "../../fleet/common/overrides";
 import { hold, type Waiting } from "../../fleet/conditions/hold";
-import { CODE_REJECTED, HOST_ROLLED_BACK, TRAINS } from "../../fleet/conditions/rolloutHolds";
-import { change } from "../../fleet/conditions/step";
+import { CODE_REJECTED, HOST_ROLLED_BACK } from "../../fleet/conditions/rolloutHolds";
 import { Deploys } from "../../fleet/deploys/deploys";
-import { type History } from "../../fleet/deploys/history";
-import { isNamedCommit } from "../../fleet/deploys/namedCommit";
+import { isDeployedCommit, isNamedCommit } from "../../fleet/deploys/namedCommit";
 import { isLateFailure } from "../../fleet/deploys/verdicts";
-import { commandLine } from "../../fleet/next/commandLine";
 import { type NextStep } from "../../fleet/next/nextStep";
-import { stackName } from "../../fleet/resources/stackRun";
 import { holdRelease, keepsRelease } from "../../fleet/run/holdRelease";
 import { holdTask } from "../../fleet/run/holdTask";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
@@ -27,19 +24,21 @@ import { shortCommit } from "../../fleet/run/versions";
 import { compareCarried } from "../../host/carried";
 import { NODES } from "../../host/forwarderNames";
 import { commitOf, undoesRollback } from "../../host/restart";
-import { LEADER_FIRST, RELEASE_WITHDRAWN, SKIP_CHECKS } from "./conditions";
+import { LEADER_FIRST, PIN_REPLACED, RELEASE_WITHDRAWN, SKIP_CHECKS } from "./conditions";
 import { isLeaderless } from "./leaderless";
+import { unseenDeploy } from "./replacedPin";
 import { undoesOwnRollback, whyWithdrawn, WITHDRAWN_SETTINGS, withdrawnCommit } from "./rollbacks";
+import { stepsToPin, stepsToPull } from "./steps";
 
 const NOBODY_LEADS = hold(LEADER_FIRST, "new code waits until a host leads");
 const REJECTED = hold(CODE_REJECTED, "this code has failed before, so this run does not try it");
 const ROLLED_BACK = hold(HOST_ROLLED_BACK, "fleet rollback has taken this release from it");
 
-export const withdrawnFeature: Feature = (start) => {
-  const commit = start.config.source?.commit ?? null;
-  const isAskedFor = isSet(SKIP_CHECKS) || isNamedCommit(commit);
-  return Promise.resolve(isAskedFor ? {} : new ReleaseHolds(start, commit));
-};
+const whyReplaced = (deployed: string): string =>
+  `a later fleet deploy has pinned ${shortCommit(deployed)}, which this checkout has never had`;
+
+export const withdrawnFeature: Feature = (start) =>
+  Promise.resolve(new ReleaseHolds(start, start.config.source?.commit ?? null));
 
 /**
  * Returns the hold on the release in a node's folder, if there is one. The node may have no task, so the fleet decides.
@@ -54,6 +53,8 @@ interface Situation {
   readonly deploys: Deploys;
   readonly verdicts: VerdictTracker;
   readonly isLeaderless: boolean;
+  /** The commit of a `fleet deploy` that has replaced the pin, and that this checkout has never had. */
+  readonly unseen: string | undefined;
   /** True if a voter lacks the leader, the voters, a revocation or a secret. A second try of failed code would only delay that. */
   readonly isUrgent: boolean;
 }
@@ -67,15 +68,25 @@ class ReleaseHolds implements FeatureRun {
     private readonly commit: string | null,
   ) {}
 
-  register(tasks: readonly Task[]): Promise<readonly Task[]> {
-    const situation = (this.situation = this.situationOf(tasks));
-    const { deploys } = situation;
+  register(given: readonly Task[]): Promise<readonly Task[]> {
+    const situation = this.situationOf(given);
+    const { deploys, unseen } = situation;
+    const tasks = given.map((task) => {
+      const running = task.facts?.release.goodCommit ?? null;
+      return deploys.on(task.name).isEarlier(this.commit, running)
+        ? { ...task, goesBack: true }
+        : task;
+    });
+    if (isSet(SKIP_CHECKS) || isNamedCommit(this.commit)) return Promise.resolve(tasks);
+    this.situation = situation;
     const guarded = tasks.map((task) => {
       const held = isInRun(task) ? this.holdOn(task, situation) : undefined;
       return held ? holdRelease(task, held, !deploys.runsWithdrawnCode(task.name)) : task;
     });
     if (guarded.some((task, index) => task !== tasks[index]))
-      this.next = stepsToPin(this.commit, deploys.fleet);
+      this.next = unseen
+        ? stepsToPull(this.commit, unseen)
+        : stepsToPin(this.commit, deploys.fleet);
     return Promise.resolve(withWholeMove(guarded));
   }
 
@@ -88,6 +99,7 @@ class ReleaseHolds implements FeatureRun {
     if (!situation) return undefined;
     const { fleet } = situation.deploys;
     if (commit !== null && fleet.isWithdrawnCode(commit)) return { why: withdrawnCommit(commit) };
+    if (situation.unseen) return { why: whyReplaced(situation.unseen) };
     const isWithdrawn = (task: Task) =>
       task.isVoter && task.heldRelease?.code === RELEASE_WITHDRAWN.code;
     if ([...tasks.values()].some(isWithdrawn)) return { why: WITHDRAWN_SETTINGS, ofSettings: true };
@@ -106,8 +118,12 @@ class ReleaseHolds implements FeatureRun {
       stored: start.previous.verdicts,
       content,
     });
+    const deploys = new Deploys(reports, { verdicts: verdicts.atStart.code, commit });
     return {
-      deploys: new Deploys(reports, { verdicts: verdicts.atStart.code, commit }),
+      deploys,
+      unseen: isDeployedCommit(commit)
+        ? undefined
+        : unseenDeploy(start.config, pulumi.getStack(), deploys),
       verdicts,
       isLeaderless: isLeaderless(start, tasks) && !tasks.some((task) => this.isBrokenLeader(task)),
       isUrgent: tasks.some((task) => task.isVoter && lacksFleet(task)),
@@ -125,6 +141,7 @@ class ReleaseHolds implements FeatureRun {
     const history = deploys.on(task.name);
     const why = whyWithdrawn(task, this.commit, history);
     if (why !== undefined) return hold(RELEASE_WITHDRAWN, why);
+    if (situation.unseen) return hold(PIN_REPLACED, whyReplaced(situation.unseen));
     // A pattern, or the stack's own `p2p:limit`, was not typed with this host in mind.
     const isNamed = splitPatterns(process.env["P2P_LIMIT"] ?? "").includes(task.name);
     if (!isNamed && undoesOwnRollback(task, this.commit, history)) return ROLLED_BACK;
@@ -168,21 +185,4 @@ function withWholeMove(tasks: readonly Task[]): readonly Task[] {
   return tasks.map((task) =>
     task.handover === "from" && keepsRelease(task) ? holdTask(task, decision) : task,
   );
-}
-
-/** Returns the step for a withdrawn pin. Its commit is the voters', because a pin reaches every host. */
-function stepsToPin(commit: string | null, fleet: History): NextStep[] {
-  const wanted = fleet.last?.to.commit;
-  if (!commit || !wanted || !fleet.isWithdrawnCode(commit)) return [];
-  const deploy = (one: string): string =>
-    commandLine({ stack: stackName() }, "deploy", shortCommit(one));
-  return [
-    {
-      ...change(`To pin ${shortCommit(wanted)}, which the fleet has gone back to`, deploy(wanted)),
-      or: [{ advice: `ship ${shortCommit(commit)} again`, command: deploy(commit) }],
-      urgency: "code",
-      isDecisive: true,
-      covers: { codes: [RELEASE_WITHDRAWN.code, TRAINS.code] },
-    },
-  ];
 }

@@ -7,6 +7,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
 import { Deploys } from "../deploys/deploys";
+import { isDeployedCommit } from "../deploys/namedCommit";
 import { adviseOnSaves } from "../report/stateSaves";
 import { hasWork } from "../resources/stage";
 import { relaySetsOf } from "../rollout/groups";
@@ -74,6 +75,7 @@ function deployOfRun(
     commit,
     now,
     operator: isWriting ? operatorName() : null,
+    isOfCommand: isDeployedCommit(commit),
     isRepair: isUnattended(),
     wasLeftBehind: (name) => !["healthy", "changed"].includes(previous.hosts[name]?.state ?? ""),
   });

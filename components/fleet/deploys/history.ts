@@ -46,6 +46,11 @@ export class History {
     return this.all.filter(({ ofWorkers }) => !ofWorkers).at(-1);
   }
 
+  /** Says whether `fleet deploy` has pinned the voters' commit. A rollback has the mark of the deploy that it returns to. */
+  get isPinnedByCommand(): boolean {
+    return this.find(this.lastOfVoters?.to.id ?? "")?.isOfCommand === true;
+  }
+
   find(id: string): Deploy | undefined {
     return this.all.find((one) => one.id === id);
   }
@@ -103,6 +108,20 @@ export class History {
   knows(commit: string): boolean {
     const commits = this.all.flatMap(({ from, to }) => [from.commit, to.commit]);
     return this.isRejected(commit) || commits.some((one) => one && this.isSameCode(commit, one));
+  }
+
+  /** Returns whether the fleet has had this commit before the other. Verdicts reach further back than the ten deploys. */
+  isEarlier(commit: string | null, than: string | null): boolean {
+    if (this.isSameCode(commit, than)) return false;
+    const deployed = this.all.flatMap(({ from, to }) => [from.commit, to.commit]);
+    const proven = this.code.verdicts
+      .filter(({ state }) => state === "proven")
+      .toSorted((a, b) => a.serial - b.serial)
+      .map((one) => one.commit);
+    const placeIn = (commits: readonly (string | null)[], wanted: string | null): number =>
+      commits.findIndex((one) => one !== null && this.isSameCode(one, wanted));
+    const order = placeIn(deployed, commit) >= 0 ? deployed : proven;
+    return placeIn(order, commit) >= 0 && placeIn(order, commit) < placeIn(order, than);
   }
 
   /** Returns whether a release is older than the settings of the wanted one. Those need not have concerned its host. */

@@ -22,6 +22,7 @@ export function stackSource(): ConfigSource {
   const all = pulumi.runtime.allConfig();
   const names = Object.keys(all).flatMap((key) => (key.startsWith("p2p:") ? key.slice(4) : []));
   return {
+    isOfStack: true,
     names,
     get: (name) => all[`p2p:${name}`],
     isEncrypted: (name) => isConfigSecret(`p2p:${name}`),

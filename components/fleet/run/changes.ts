@@ -12,6 +12,8 @@ export interface HostChange {
   readonly formerName?: string | undefined;
   /** The commit, if it is a new one. */
   readonly commit: string | null;
+  /** True if that is an earlier commit. @default false */
+  readonly goesBack?: boolean | undefined;
   readonly hasPackages: boolean;
   /** What happens to the daemon; null if it keeps running. */
   readonly daemon: "start" | "restart" | null;
@@ -22,6 +24,7 @@ const VERBS = {
   first: ["install", "installed"],
   takeover: ["take over", "taken over"],
   removal: ["remove", "removed"],
+  back: ["goes back to", "went back to"],
   rename: ["rename", "renamed"],
   update: ["update", "updated"],
   repair: ["repair", "repaired"],
@@ -94,9 +97,10 @@ export function summarizeChange(change: HostChange, tense: "planned" | "done"): 
   };
   const hasOtherSources =
     change.commit === null && change.drift.some(({ kind }) => kind === "sources");
+  const commit = change.goesBack ? verb("back") : "new commit";
   const clauses = [
     ...(change.formerName === undefined ? [] : [`${verb("rename")} from ${change.formerName}`]),
-    ...(change.commit === null ? [] : [`new commit ${change.commit.slice(0, 7)}`]),
+    ...(change.commit === null ? [] : [`${commit} ${change.commit.slice(0, 7)}`]),
     ...clause("update", updated),
     ...clause("repair", repaired),
     ...clause("check", hasOtherSources ? ["sources"] : []),

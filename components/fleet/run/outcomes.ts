@@ -231,6 +231,7 @@ export function changeOf(task: Task, restarts: boolean): HostChange {
     scope: scopeOf(task),
     formerName: task.formerName,
     commit: hasWantedCommit || task.heldRelease ? null : wanted,
+    goesBack: task.goesBack,
     hasPackages: facts !== undefined && !task.heldRelease && compareVenv(facts).length > 0,
     daemon: restarts ? daemon : null,
   };

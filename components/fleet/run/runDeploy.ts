@@ -21,6 +21,8 @@ export interface RunOfDeploy {
   readonly commit: string | null;
   readonly now: string;
   readonly operator: string | null;
+  /** True if `fleet deploy` has pinned the commit for this run. @default false */
+  readonly isOfCommand?: boolean;
   /** True for a pass of `fleet repair`, which only restores what was confirmed. */
   readonly isRepair: boolean;
   /** Says whether the last run has left a host without its release. */
@@ -75,7 +77,9 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
   const way = undoesTrial
     ? { from: last.to, to: { id: ofMostVoters.id, commit: run.commit } }
     : { from: ofMostVoters, to: { id, commit: run.commit } };
-  const about = { operator: run.operator, revision: 0, digest, isTrial, resumedAt };
+  // New settings from the same checkout do not show that its pin has been pushed.
+  const isOfCommand = (hasNewCode ? run.isOfCommand : fleet.isPinnedByCommand) || undefined;
+  const about = { operator: run.operator, revision: 0, digest, isTrial, isOfCommand, resumedAt };
   const deploy: Deploy = { id, action: "up", ...way, ...about };
   const names = changing.map(({ name }) => name);
   // New settings of a few workers must not become the fleet's last deploy, which a rollback would then take for the bad

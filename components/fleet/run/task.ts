@@ -107,6 +107,8 @@ interface TaskMessages {
   readonly plannedNotes?: readonly string[];
   /** Says what the host does not get in this run, and why. Everything else is applied. @default nothing */
   readonly waits?: Reason;
+  /** True if the fleet has had the wanted commit before the one that this host runs. @default false */
+  readonly goesBack?: boolean;
   /** Says why the host is skipped, if another inventory entry owns the same machine or it is uninstalled. */
   readonly skipped?: string;
   /** True if an earlier run has uninstalled this host, so that it need not answer. @default false */

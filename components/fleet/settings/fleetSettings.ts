@@ -20,6 +20,8 @@ import { carriesTransfers, stepsToTransfers } from "./transfersMode";
 
 /** Where the settings come from: the running program, or the stack's own file. */
 export interface SettingsSource {
+  /** True for the stack's own configuration, and not for the arguments of `new Fleet`. @default false */
+  readonly isOfStack?: boolean;
   /** Names of all settings that are set, without `p2p:`. */
   readonly names: readonly string[];
   /** Returns the text of one setting, as JSON for a list or a mapping, or undefined if it is not set. */

@@ -26,6 +26,8 @@ export interface Deploy {
   readonly ofWorkers?: true;
   /** The limit of its first run has left voters out. */
   readonly isTrial?: true;
+  /** `fleet deploy` has pinned its commit, so other checkouts have that pin only once it is pushed. */
+  readonly isOfCommand?: true;
   /** Only workers had it at first, and a run that began at this time has brought it further. */
   readonly resumedAt?: string;
 }
@@ -59,6 +61,7 @@ const deploy: z.ZodType<Deploy> = z.object({
   digest: text(64).nullable(),
   ofWorkers: z.literal(true).optional(),
   isTrial: z.literal(true).optional(),
+  isOfCommand: z.literal(true).optional(),
   resumedAt: deployId.optional(),
 });
 

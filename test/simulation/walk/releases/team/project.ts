@@ -40,7 +40,7 @@ export interface Ended {
 export class Project {
   /** Without it, the stack's state cannot be read. */
   hasBackend = true;
-  private readonly folder = mkdtempSync(join(tmpdir(), "walk-"));
+  readonly folder = mkdtempSync(join(tmpdir(), "walk-"));
   private readonly file = join(this.folder, STACK_FILE);
   private outputs: unknown = {};
   private runs: Run[] = [];
