@@ -68,7 +68,11 @@ export function copyLines(
   return [
     ...(summary === "" ? [] : [`copies   ${summary}`]),
     ...shortTable(["RECEIVER", "STATE"], rows, width),
-    ...(standby ? [`standby  ${standby.isStale ? colour.red(standby.text) : standby.text}`] : []),
+    ...labelled(
+      "standby",
+      standby ? [standby.isStale ? colour.red(standby.text) : standby.text] : [],
+      width,
+    ),
     "",
   ];
 }

@@ -55,6 +55,8 @@ it("is heard by a leader that does not know its name, and clears its store for i
   for (const name of ["copy", "manifest"]) age(n.path(`data/standby/${name}.json`));
   s.start();
   const copied = () => s.files().filter((file) => /\.(db|pth)$|\/objects\//.test(file));
-  await eventually(() => copied().length === 0 || undefined, PAUSE);
+  // The generation from before the loss is pinned, and stays.
+  const pinned = [expect.stringMatching(/^data.standby.generations.*unified_elo.db$/)];
+  await eventually(() => expect(copied()).toEqual(pinned) ?? true, PAUSE);
   expect(rows(n, `data/standby/latest/${ELO}`)).toBe(11);
 });
