@@ -1,0 +1,65 @@
+/** Has the columns of the table. Unless one says otherwise, the Linux voter h2 leads, and no host has a job. */
+
+import { deployedToAll, pinned, typeAll } from "../scenarios/parts";
+import { merge } from "../scenarios/starts";
+import { type SimulatedWorld } from "../world";
+
+export interface Circumstance {
+  readonly title: string;
+  readonly macLeads?: true;
+  /** Happens before the emergency, while every worker trains. */
+  readonly before?: (world: SimulatedWorld) => unknown;
+  /** Happens after the emergency, and before the first command. */
+  readonly after?: (world: SimulatedWorld, successor: string) => unknown;
+  /** With a leader and a free canary, `up` ships a merged commit, as it is meant to. */
+  readonly isOnlyWithoutLeader?: true;
+}
+
+function restAll(world: SimulatedWorld): void {
+  for (const name of world.fleet.workers) world.rest(name);
+  world.fleet.wait(10);
+}
+
+function loseRental({ fleet }: SimulatedWorld): void {
+  fleet.hosts.faults.set("w2", "off");
+}
+
+export const CIRCUMSTANCES: readonly Circumstance[] = [
+  { title: "a merged commit waits", before: merge },
+  {
+    title: "a merged commit has a free canary",
+    before: merge,
+    after: (world) => world.rest("w3"),
+    isOnlyWithoutLeader: true,
+  },
+  {
+    title: "the pin is withdrawn",
+    async before(world) {
+      await deployedToAll(world);
+      restAll(world);
+      const { pin } = world.project;
+      await typeAll(world, "rollback", "install h1 --rollback");
+      world.project.pin = pin;
+    },
+  },
+  {
+    title: "the pin is rejected",
+    async before(world) {
+      restAll(world);
+      await typeAll(world, pinned(world, "crashing"));
+    },
+  },
+  { title: "every worker trains" },
+  {
+    title: "the successor trains",
+    before: restAll,
+    after: ({ fleet }, successor) => fleet.hosts.faults.set(successor, "training"),
+  },
+  { title: "a rental is dead", before: (world) => (restAll(world), loseRental(world)) },
+  { title: "a Mac leads", macLeads: true, before: restAll },
+  {
+    title: "a Mac leads, a merged commit waits, a rental is dead and the others train",
+    macLeads: true,
+    before: (world) => merge(world).then(() => loseRental(world)),
+  },
+];
