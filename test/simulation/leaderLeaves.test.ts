@@ -88,5 +88,5 @@ it("refuses to rename the leader, and lists steps that begin with its move", asy
   expect(stack.hosts.started).toEqual([]);
   expect(said).toMatch(/1\. give hub its name h1 back.*2\. .*fleet leader h2 --write.*3\. rename/);
   expect(said).toMatch(/Next: 1\. To rename the leader/);
-  expect(said).not.toContain("safe steps");
+  expect(said).not.toMatch(/safe steps|is renamed to|Repeat the run/);
 });

@@ -6,8 +6,8 @@ import { commandLine } from "../../../components/fleet/next/commandLine";
 import { type NextStep } from "../../../components/fleet/next/nextStep";
 import { shortCommit } from "../../../components/fleet/run/versions";
 import { awaitsLead, lacksFlag } from "../../../components/fleet/voters/leadership";
-import { afterDeploy, leaderLogStep } from "./fleetSteps";
 import { withRun } from "./codeSteps";
+import { afterDeploy, leaderLogStep } from "./fleetSteps";
 import {
   codeIn,
   ifLeaderIsLost,

@@ -1,6 +1,5 @@
 /** Chooses the step for a host whose daemon runs, but whose work is held up. Pure. */
 
-import { PACKAGE_LIST } from "../../../components/ringrift/packages";
 import { copyFailures } from "../../../components/features/copies/lag";
 import { cutOffHosts, isAffected } from "../../../components/fleet/checks/leaderContact";
 import { look, change, byHand } from "../../../components/fleet/conditions/step";
@@ -17,6 +16,7 @@ import { type Problem } from "../../../components/fleet/work/types";
 import { GPU_REMEDY } from "../../../components/host/facts/gpu";
 import { lacksSpace } from "../../../components/host/facts/storage";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../../components/ringrift/cleanUp";
+import { PACKAGE_LIST } from "../../../components/ringrift/packages";
 import { type Explanation, type WorkObstacle } from "../health/explain";
 import { REMEDIES } from "../health/problems";
 import { withdrawnStep, withRun } from "./codeSteps";

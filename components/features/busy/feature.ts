@@ -9,6 +9,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
+import { isGone } from "../../../hosts/plan/action";
 import { matchesLimit } from "../../fleet/common/limit";
 import { type Notice } from "../../fleet/conditions/notice";
 import { HOST_ROLLED_BACK, NO_CANARY } from "../../fleet/conditions/rolloutHolds";
@@ -272,8 +273,13 @@ class BusyRun implements FeatureRun {
     const mayWait = config.busyWorkers === "drain" && config.commandRunner === "program";
     // Nobody is to wait for code that has proved bad.
     const canWait = mayWait && !end.rolloutGuard?.lateFailure;
+    // A retired host is revoked without its uninstall, and that notice has its step.
+    const isRevoked = (name: string): boolean =>
+      config.paths !== null && isGone(this.start.plan.hosts.get(name));
     const waiting = canWait
-      ? deferred.filter((name) => !isSettled(name) && !isRolledBack(name)).sort()
+      ? deferred
+          .filter((name) => !isSettled(name) && !isRolledBack(name) && !isRevoked(name))
+          .sort()
       : [];
     const hosts = {
       pending,

@@ -1,13 +1,13 @@
 /** Judges a finished run, and makes its recap and the stack's outputs. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { lacksSpace } from "../../host/facts/storage";
-import { type ProbeAgain } from "../../host/probe/types";
 import { isGone } from "../../../hosts/plan/action";
 import { shownAction } from "../../../hosts/plan/selfManaged";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { releasesIn } from "../../host/facts/history";
+import { lacksSpace } from "../../host/facts/storage";
 import { machineOf } from "../../host/machine";
+import { type ProbeAgain } from "../../host/probe/types";
 import { commitOf } from "../../host/restart";
 import { THIS_VERSION, VERSION } from "../../shared/version";
 import { checkFleet, networkNotices } from "../checks/resources";

@@ -125,7 +125,7 @@ class Membership implements FeatureRun {
       ...vanishedNotices(this.start),
       ...revokedNotices(this.start),
       ...droppedNotices(plan, known, voters, [...renamed, ...partial.leftOut]),
-      ...renames.map(({ former, name }) =>
+      ...(this.isHeld ? [] : renames).map(({ former, name }) =>
         note(
           `${former} is renamed to ${name}: the machine keeps its data, and needs no other entry`,
         ),

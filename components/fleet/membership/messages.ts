@@ -113,10 +113,12 @@ export function describeRename(old: string, wanted: string, successor = "NAME"):
       `2. move the leader with ${move}, and run up`,
       `3. rename ${old} to ${wanted}, and run up; it can then lead again`,
     ],
-    step: byHand(
-      `To rename the leader, first ${undo}. Then go on with the steps in the notes above`,
-      undefined,
-      "host",
-    ),
+    step: {
+      ...byHand(
+        `To rename the leader, first ${undo}. Then go on with the steps in the notes above`,
+      ),
+      urgency: "host",
+      covers: { codes: ["revocation-waits"] },
+    },
   };
 }

@@ -195,6 +195,8 @@ function isStarting(node: string | null, { facts, started }: LeaderObservation):
   const found = facts.get(node);
   const service = found?.service;
   if (!found || service?.state !== "running") return false;
+  // A host whose rename is held still runs the daemon of its former name.
+  if (!found.oldDaemon && (found.health?.nodeId ?? node) !== node) return false;
   // A daemon in a crash loop is always young, and gets no grace for it.
   if (service.restarts >= CRASH_LOOP && !isAlive(node, found)) return false;
   // Both times are from the host's clock.

@@ -1,10 +1,10 @@
-/** Checks the words of the first steps in an emergency. The Linux voter h2 leads, and every worker trains. */
+/** Checks the first steps in an emergency, and what they leave. The Linux voter h2 leads, and every worker trains. */
 
 import "../standIns";
 import { leads } from "../../../../lab/simulation/host";
 import { withoutWaiting } from "../../stack";
 import { simulateDate } from "../../walk/search";
-import { pinned, typeAll } from "../scenarios/parts";
+import { deployedToAll, pinned, typeAll } from "../scenarios/parts";
 import { allSteps, firstStep, inOneLine, nextBlock } from "../screen";
 import { SimulatedWorld } from "../world";
 
@@ -90,6 +90,8 @@ it("says first that a retired host which trains is revoked already", async () =>
   world.fleet.edit("w1", { status: "retired" });
   for (const screen of [await screenOf("up"), await screenOf("up")]) {
     expect(inOneLine(screen)).toMatch(/Fleet: yellow \([^)]*w1 is revoked already/);
+    expect(firstStep(screen)?.advice).toContain("w1 is revoked already");
+    expect(screen).not.toContain("for hours");
   }
 });
 
@@ -100,4 +102,20 @@ it("says that the run which restarts the leader for a new rental ships a waiting
   expect(steps.map(({ advice }) => advice)).toContainEqual(
     expect.stringMatching(/^Restart the leader.* also ships commit 2aaaaaa/),
   );
+});
+
+it("keeps a new token through a rollback of the deploy before it", async () => {
+  const { fleet } = world;
+  world.configure({ clusterToken: "the-token-that-leaks" });
+  for (const name of fleet.workers) world.rest(name);
+  await typeAll(world, "up", "install h1");
+  await deployedToAll(world);
+  for (const name of fleet.workers) world.rest(name);
+  world.configure({ clusterToken: "the-token-after-the-leak" });
+  await typeAll(world, "up", "install h1", "rollback", "install h1 --rollback");
+  const states = fleet.hosts.all().map((host) => {
+    const token = host.text(host.setting("RINGRIFT_CLUSTER_AUTH_TOKEN_FILE"))?.trim();
+    return `${parseInt(fleet.commitOn(host.name) ?? "")} ${token}`;
+  });
+  expect(states).toEqual(fleet.names.map(() => "1 the-token-after-the-leak"));
 });
