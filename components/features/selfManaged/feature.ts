@@ -85,15 +85,16 @@ export const selfManagedFeature: Feature = (start, before = []): Promise<Feature
     },
     finish(end) {
       const isUntried = awaitsCanary(end, config.source?.commit ?? null, pulumi.runtime.isDryRun());
-      const isTrial = [...end.tasks.keys()].some(
-        (name) => !matchesLimit(name, config.limit) && end.codeVerdicts?.getsNewCode(name),
+      const leftOut = [...end.tasks.values()].filter(
+        ({ name }) => !matchesLimit(name, config.limit) && end.codeVerdicts?.getsNewCode(name),
       );
       const context = {
         stack: stackName(),
         leader: plan.coordinator,
         isForwarded: paths !== null,
         isUntried,
-        trialLimit: isTrial ? config.limit : [],
+        trialLimit: leftOut.length > 0 ? config.limit : [],
+        leavesVoter: leftOut.some(({ isVoter }) => isVoter),
       };
       const { pending } = assignLeader(plan.coordinator, start.previous.leader);
       const trustedFacts = trustedFactsAmong(shardPlan, [...end.tasks.values()]);

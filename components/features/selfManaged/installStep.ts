@@ -22,6 +22,8 @@ export interface InstallContext {
   readonly whyHeld?: string | undefined;
   /** The limit of a run that has left hosts on other code. @default none */
   readonly trialLimit?: readonly string[];
+  /** That run has left a voter on other code too, so the fleet has not taken the trial. @default false */
+  readonly leavesVoter?: boolean;
   /** The node is the old leader of a move that has to wait. @default false */
   readonly keepsLeading?: boolean;
 }
@@ -58,8 +60,9 @@ export function memberNotices(name: string, member: Member, context: InstallCont
   }
   const kept = lag.need === "update" ? keptText(name, context) : undefined;
   if (kept !== undefined) {
-    const isDue =
-      !member.isCurrent && (member.outcome.kind === "member" || name === context.leader);
+    const isHeld = (context.whyHeld ?? whyFolderWaits(name, context)) !== undefined;
+    const isNeeded = member.outcome.kind === "member" || name === context.leader;
+    const isDue = isHeld && isNeeded && !member.isCurrent;
     if (!isDue) return [{ ...notice(MEMBER_OUTDATED, kept), step: null }];
     const reason = `${name} lacks the present leader, voters, nodes or secrets; ${kept}`;
     const step = installStep(name, member, context, "all of the folder but the release");
@@ -80,13 +83,16 @@ export function memberNotices(name: string, member: Member, context: InstallCont
 /** Returns why the node is not to get its folder's release yet, or undefined if it is. */
 export function whyFolderWaits(name: string, context: InstallContext): string | undefined {
   if (context.isUntried) return "no canary has passed the new code";
-  // The code of a limited run may be a trial, which the leader is not meant to get.
-  return matchesLimit(name, context.trialLimit ?? []) ? undefined : "no run has included it";
+  return context.leavesVoter && isLeftOut(name, context) ? "no run has included it" : undefined;
 }
+
+/** The code of a limited run may be a trial, which the leader is not meant to get. */
+const isLeftOut = (name: string, { trialLimit = [] }: InstallContext): boolean =>
+  !matchesLimit(name, trialLimit);
 
 function keptText(name: string, context: InstallContext): string | undefined {
   if (context.whyHeld !== undefined) return `${name} keeps its release, because ${context.whyHeld}`;
-  if (whyFolderWaits(name, context) === undefined) return undefined;
+  if (!context.isUntried && !isLeftOut(name, context)) return undefined;
   const until = context.isUntried ? "a canary has passed the new code" : "a run includes it";
   return `${name} keeps its release until ${until}`;
 }
