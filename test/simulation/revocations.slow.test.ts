@@ -3,7 +3,7 @@
 import { hash } from "node:crypto";
 import { hostKeyOf } from "../../lab/simulation/inventory";
 import { IDENTITY_SECRET } from "../components/mocks";
-import { SimulatedStack, withoutWaiting } from "./stack";
+import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 withoutWaiting();
 
@@ -152,15 +152,15 @@ it("does not trust a revoked voter's issuer of guests again", async () => {
 });
 
 it("makes no folder for a revoked self-managed node", async () => {
-  await deploy();
-  stack.edit("m1", { p2p_managed: false, ssh_host_key: undefined });
+  await deploy({ source: sourceAt(1) });
+  stack.edit("m7", { p2p_managed: false, ssh_host_key: undefined });
   outdated = structuredClone(stack.entries);
-  expect((await stack.up()).outputs.hosts["m1"]?.folder).toBeDefined();
-  delete stack.entries["m1"];
+  expect((await stack.up()).outputs.hosts["m7"]?.folder).toBeDefined();
+  delete stack.entries["m7"];
   await stack.up();
   const { outputs } = await upOutdated();
-  expect([admitted("m1"), outputs.hosts["m1"]?.folder]).toEqual([undefined, undefined]);
-  expect(stack.states()["m1"]).toBe("held");
+  expect([admitted("m7"), outputs.hosts["m7"]?.folder]).toEqual([undefined, undefined]);
+  expect(stack.states()["m7"]).toBe("held");
 });
 
 it("revokes nothing for a pause, a missing pin or a run that leaves the host out", async () => {

@@ -1,10 +1,5 @@
-/**
- * Holds the entries that would get a revoked certificate. The rest of the run is planned as if they were up to date,
- * so they hold no other host, and get no login, tunnel or tailnet key. Pure.
- */
+/** Holds the entries that would get a revoked certificate, and reports them. Pure. */
 
-import { type Inventory } from "../../../hosts/inventory";
-import { planFleet, type PlanOptions } from "../../../hosts/plan/planFleet";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
@@ -38,28 +33,6 @@ const holdOf = ({ validFrom, kept }: RevokedEntry) =>
     CERTIFICATE_REVOKED,
     `the certificate for this entry is revoked${kept ? ", and the host keeps its newer one" : ""}; the entry needs p2p_key_generation: ${validFrom}`,
   );
-
-/** Plans the inventory again. A member keeps its present certificate, and any other such host stays gone. */
-export function withoutRevoked(
-  inventory: Inventory,
-  options: PlanOptions,
-  revoked: RunStart["revoked"],
-): Inventory {
-  if (!inventory.fleet || !revoked?.size) return inventory;
-  const [hosts, refused] = [new Map(inventory.fleet.hosts), new Map(inventory.fleet.refused)];
-  for (const [name, host] of inventory.fleet.hosts) {
-    const entry = revoked.get(name);
-    if (entry?.kept) {
-      const ssh = { ...host.ssh, hostKey: entry.kept.hostKey || null };
-      hosts.set(name, { ...host, ssh, keyGeneration: entry.kept.generation });
-    } else if (entry) {
-      hosts.set(name, { ...host, status: { kind: "inactive", word: "terminated" } });
-      refused.set(name, ["its certificate is revoked"]);
-    }
-  }
-  const fleet = { ...inventory.fleet, hosts, refused };
-  return { ...inventory, fleet, plan: planFleet(fleet, options) };
-}
 
 /** Holds a member, because the outdated entry may lead to the machine that had the revoked certificate. */
 export function holdIfRevoked(task: Task, { revoked }: RunStart): Task {
