@@ -15,7 +15,7 @@ import private
 from agent import main, paths
 from agent.journal import Failed, Run
 from agent.python import venv
-from agent.python.guards import data_guard, kill_guard, observer
+from agent.python.guards import data_guard, kill_guard, observer, port_guard
 from agent.release import built_on
 from agent.system import files
 from exporter import alterations
@@ -93,6 +93,7 @@ class Guard(unittest.TestCase):
         module, loader = sorted(files.matching(paths.VENV + "/lib/*/site-packages/p2p*"), key=len)
         kill_guard.converge()
         observer.converge()
+        port_guard.converge()
         for path in (module, loader):
             for damage in (
                 os.unlink,
