@@ -1,10 +1,11 @@
 /** Adds a release to test/compat/, or records it again: runs its projects on the release itself. */
 
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { Command } from "commander";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { runChecked, type RunResult } from "../../lab/fleet/run";
+import { unpackCommit } from "../history";
 import { faultsOf } from "./faults";
 import {
   bootLab,
@@ -40,9 +41,9 @@ async function checkOut(commit: string): Promise<string> {
   if (existsSync(join(folder, ".installed"))) return folder;
   say(`installing ${commit}`);
   rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder, { recursive: true });
-  const unpack = 'git -C "$0" archive "$1" | tar -x && npm ci && touch .installed';
-  await runChecked("installing", ["bash", "-o", "pipefail", "-c", unpack, projectRoot(), commit], {
+  mkdirSync(dirname(folder), { recursive: true });
+  await unpackCommit(commit, folder);
+  await runChecked("building", ["sh", "-c", "npm run prepare && touch .installed"], {
     cwd: folder,
   });
   return folder;
