@@ -1,5 +1,6 @@
 /** The HTTP client for all APIs: a deadline, the operator's proxy, and retries where they are safe. */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { hasLogin, maskLogins } from "../../hosts/logins";
 import { isSecretName, maskCredentials } from "./httpErrors";
 import { fetchOnce } from "./httpTransport";
@@ -43,63 +44,45 @@ export async function sendRequest(url: string, request: HttpRequest): Promise<Re
   // fetch refuses it too, and quotes the address.
   if (hasLogin(url.replace(/[?#].*/s, "")))
     throw new TypeError(`an API's address cannot have a login: ${maskLogins(url)}`);
-  // Loaded on first use: it starts Node's HTTP stack, which most commands do not need.
-  const { default: ky, isHTTPError, isNetworkError } = await import("ky");
   const { method = "GET", deadline, pause = PAUSE_MS, attemptsAtLimit = ATTEMPTS } = request;
-  const { idempotent = method === "GET" || method === "HEAD" } = request;
-  const { transport = fetchOnce, redirect = hasSecretHeader(request) ? "error" : "follow" } =
-    request;
-  let attempts = 0;
+  const { idempotent = method === "GET" || method === "HEAD", transport = fetchOnce } = request;
+  const prepared = requestOf(url, request);
+  // A rate limit without a time does not use up the attempts that another failure gets.
   let spareAtLimit = attemptsAtLimit - ATTEMPTS;
-  let signal: AbortSignal | undefined;
-  let wait: number | undefined;
-  let last: Response | undefined;
-
-  const shouldRetry = ({ error }: { error: Error }): boolean => {
-    wait = undefined;
-    if (!isHTTPError(error)) return idempotent && !signal?.aborted && attempts < ATTEMPTS;
-    const { status, headers } = error.response;
-    // ky would shorten a long wait instead of giving up, and read GitHub's quota reset as the wait after a 503.
-    wait = requestedWait(headers);
-    if (status === 429 && wait === undefined && spareAtLimit > 0) {
-      // It does not use up the attempts that another failure gets.
-      spareAtLimit -= 1;
-      attempts -= 1;
+  let attemptsLeft = ATTEMPTS;
+  for (let retries = 0; ; retries++) {
+    const signal = AbortSignal.timeout(deadline);
+    let wait: number | undefined;
+    try {
+      const response = await readWhole(await transport(prepared.clone(), signal), request);
+      wait = requestedWait(response.headers);
+      if (!isTemporary(response.status, wait, idempotent)) return response;
+      if (response.status === 429 && wait === undefined && spareAtLimit > 0) spareAtLimit--;
+      else if (--attemptsLeft === 0) return response;
+    } catch (error) {
+      if (!idempotent || signal.aborted || --attemptsLeft === 0) throw error;
     }
-    // GitHub reports its secondary rate limit as 403 with Retry-After.
-    const isLimited = status === 429 || (status === 403 && wait !== undefined);
-    const isTemporary = isLimited || (idempotent && status >= 500);
-    return isTemporary && attempts < ATTEMPTS && (wait ?? 0) <= MAX_WAIT_MS;
-  };
-
-  try {
-    return await ky(url, {
-      method,
-      headers: checkedHeaders(request.headers),
-      body: request.body,
-      json: request.json,
-      redirect,
-      // ky's own time limit ends with the response's headers.
-      timeout: false,
-      fetch: async (input) => {
-        attempts += 1;
-        signal = AbortSignal.timeout(deadline);
-        last = await readWhole(await transport(input as Request, signal), request);
-        // ky consumes the body of an error.
-        return last.ok ? last : last.clone();
-      },
-      retry: {
-        limit: Math.max(ATTEMPTS, attemptsAtLimit) - 1,
-        methods: [method],
-        shouldRetry,
-        afterStatusCodes: [],
-        delay: (retry) => wait ?? pause * 2 ** (retry - 1),
-      },
-    });
-  } catch (error) {
-    if (isHTTPError(error) && last) return last;
-    throw isNetworkError(error) ? error.cause : error;
+    await sleep(wait ?? pause * 2 ** retries);
   }
+}
+
+function requestOf(url: string, request: HttpRequest): Request {
+  const { method, json, redirect = hasSecretHeader(request) ? "error" : "follow" } = request;
+  const headers = checkedHeaders(request.headers);
+  if (json && !headers.has("content-type")) headers.set("content-type", "application/json");
+  return new Request(url, {
+    method,
+    headers,
+    redirect,
+    body: json ? JSON.stringify(json) : request.body,
+  });
+}
+
+/** Returns whether a response is worth another attempt. `wait` is the time that it asks for. */
+function isTemporary(status: number, wait: number | undefined, idempotent: boolean): boolean {
+  // GitHub reports its secondary rate limit as 403 with Retry-After.
+  const isLimited = status === 429 || (status === 403 && wait !== undefined);
+  return (isLimited || (idempotent && status >= 500)) && (wait ?? 0) <= MAX_WAIT_MS;
 }
 
 /**

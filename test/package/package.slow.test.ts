@@ -68,7 +68,7 @@ describe("the installed package", () => {
     const read = (...path: string[]) => JSON.parse(readFileSync(join(...path), "utf8"));
     const { components } = read(folder, "node_modules/p2p-fleet/dist/bundle/bom.cdx.json");
     const { devDependencies } = read(root, "package.json");
-    for (const name of ["commander", "ky", "@peculiar/asn1-x509"])
+    for (const name of ["commander", "@peculiar/asn1-x509"])
       expect(components).toContainEqual(
         expect.objectContaining({ name, version: devDependencies[name] }),
       );
