@@ -3,10 +3,10 @@
  * `activate` carry no secret, because a person reads their difference in a preview.
  */
 
-import { type Work, type WorkNeeds } from "../ringrift/packages";
+import { type WorkKind, type WorkNeeds } from "../ringrift/packages";
 import { type Deploy } from "./facts/deploys";
 import { type CodeVerdict } from "./facts/verdicts";
-import { type ProxyRequest, type ProxySpec } from "./proxy";
+import { type ProxyRequest, type ProxySpec } from "./proxy/proxy";
 
 /** A file's text is in the spec, or is staged with the agent if many hosts share a long text, such as the inventory. */
 export type FileContent = { readonly text: string } | { readonly staged: true };
@@ -57,7 +57,7 @@ export interface PythonSpec {
   /** True to prefer an image's interpreter that has torch. @default false */
   readonly trains?: boolean;
   /** The packages to look for, by kind of work. @default none */
-  readonly needs?: Readonly<Partial<Record<Work, WorkNeeds>>>;
+  readonly needs?: Readonly<Partial<Record<WorkKind, WorkNeeds>>>;
 }
 
 export interface SourceSpec {

@@ -48,7 +48,7 @@ export const WORK_NEEDS = {
   },
 } as const satisfies Record<string, WorkNeeds>;
 
-export type Work = keyof typeof WORK_NEEDS;
+export type WorkKind = keyof typeof WORK_NEEDS;
 
 /** Returns whether a list of requirements has torch itself. */
 export const namesTorch = (list: readonly string[]): boolean =>

@@ -6,7 +6,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { mirrorWithLogin } from "../../host/installPython";
 import { type ProbeResult } from "../../host/probe/types";
-import { withProxy } from "../../host/proxyShell";
+import { withProxy } from "../../host/proxy/proxyShell";
 import { stageScript } from "../../host/remoteText";
 import { withoutTokens } from "../../host/urlCredentials";
 import { matchesLimit } from "../common/limit";

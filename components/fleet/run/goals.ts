@@ -7,7 +7,7 @@ import { type Facts } from "../../host/facts";
 import { type JoinSpec } from "../../host/join";
 import { MAC, type Machine, machineOf } from "../../host/machine";
 import { type ProbeResult, type ProbeTarget } from "../../host/probe/types";
-import { type ProxyRequest } from "../../host/proxy";
+import { type ProxyRequest } from "../../host/proxy/proxy";
 import { renderAbsent, renderActivate, renderPrepare, renderSecrets } from "../../host/render";
 import {
   type ActivateSpec,

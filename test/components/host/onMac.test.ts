@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as operator from "../../../components/host/operatorText";
-import { withProxy } from "../../../components/host/proxyShell";
+import { withProxy } from "../../../components/host/proxy/proxyShell";
 import * as remote from "../../../components/host/remoteText";
 import { elevated } from "../../../components/host/shell";
 import { readSource } from "../../../components/host/sources";

@@ -5,7 +5,12 @@ import { textOf } from "../../../fleet/resources/secretText";
 import { type FleetConfig } from "../../../fleet/run/fleetConfig";
 import { type Feature } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
-import { fleetAddresses, proxyOf, type ProxyRequest, readProxyLogins } from "../../../host/proxy";
+import {
+  fleetAddresses,
+  proxyOf,
+  type ProxyRequest,
+  readProxyLogins,
+} from "../../../host/proxy/proxy";
 
 const WRONG_LOGINS =
   "p2p:proxyLogins: expected addresses such as http://user:password@proxy.example.com:3128, separated by spaces";

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readSettings } from "../../../../../components/fleet/settings/fleetSettings";
-import { proxyOf, readProxyLogins } from "../../../../../components/host/proxy";
-import { withProxy } from "../../../../../components/host/proxyShell";
+import { proxyOf, readProxyLogins } from "../../../../../components/host/proxy/proxy";
+import { withProxy } from "../../../../../components/host/proxy/proxyShell";
 import { readProxy } from "../../../../../hosts/proxy";
 import { HOST_SCHEMA } from "../../../../../hosts/schema";
 

@@ -1,8 +1,8 @@
 /** Decides which proxy a host is told to use. The host finds its own system-wide one. Pure. */
 
-import { encodeLogin, type UrlLogin, splitLogins } from "../../hosts/logins";
-import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
-import { readProxy } from "../../hosts/proxy";
+import { encodeLogin, type UrlLogin, splitLogins } from "../../../hosts/logins";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { readProxy } from "../../../hosts/proxy";
 
 /** payload/agent/network/proxy.py reads this. */
 export interface ProxySpec {
