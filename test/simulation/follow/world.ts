@@ -141,6 +141,9 @@ export class SimulatedWorld implements World {
       };
       [this.fleet.entries, this.trustedIn] = [hosts, undefined];
     }
+    // The project writes the inventory anew for every command.
+    if (words[0] === "leader" && words.at(-1) === "--write" && screen.code === 0)
+      this.fleet.leader = words.at(-2) ?? "";
     this.fleet.wait(1);
     return screen;
   }

@@ -3,6 +3,7 @@
 import { type NodeState } from "../../../../components/fleet/report/state";
 import { type OBSTACLES } from "../../../../components/fleet/work/obstacles";
 import { type Facts } from "../../../../components/host/facts";
+import { leads } from "../../../../lab/simulation/host";
 import { inPaths, inWork } from "../workFacts";
 import { type SimulatedScenario, type SimulatedWorld } from "../world";
 import { healed, mended, showing, type Table, typeAll } from "./parts";
@@ -79,7 +80,8 @@ export const HOST_STATES: Table<Exclude<NodeState, "HEALTHY">> = {
       host: "h1",
       arrange: withFault("h1", "off"),
       cause: TIMED_OUT,
-      byHand: mended(CHECKS_MACHINE, "h1"),
+      first: /leader h2 --write/,
+      until: ({ fleet }) => leads(fleet.hosts.host("h2")),
     },
     {
       title: "two of three voters are switched off",

@@ -165,7 +165,7 @@ export const FROM_STARTS: readonly SimulatedScenario[] = [
   {
     title: "the leader is gone for good",
     arrange: (world) => void world.fleet.hosts.faults.set("h1", "off"),
-    cause: /let h2 lead .* games are lost: npx fleet leader h2 --write/,
+    cause: /let h2 lead .* after its last copy is lost: npx fleet leader h2 --write/,
     lost: "h1",
   },
   {

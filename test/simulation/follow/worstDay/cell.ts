@@ -93,9 +93,6 @@ export class Cell {
     this.typed++;
     this.transcript += `$ npx fleet ${words.join(" ")}\n${text}(exit code ${code})\n\n`;
     if (words[0] === "up") this.recap = text;
-    // The world writes the inventory anew for every command.
-    if (words[0] === "leader" && words.includes("--write") && code === 0)
-      world.fleet.leader = words.at(-2) ?? "";
     if (code === 2) findings.add(`fleet ${words.join(" ")} is refused`);
     for (const fault of formFaults(text)) findings.add(fault);
     const [, named] = /\bends? (?:the|its) (?:job|training) on (\w+)/i.exec(advice) ?? [];
