@@ -227,17 +227,19 @@ describe("the component, with hosts that cannot be logged in to", () => {
     const overwritten = ["h1-activate", "h1-prepare", "h2-activate", "h2-prepare"];
     expect((await stack.changes()).sort()).toEqual([
       "create Fleet prod",
+      ...[1, 2, 3, 4, 5, 6].map((link) => `create P2pHost delete guard ${link}`),
+      "create P2pHost host commands",
       "create Platform team",
       ...overwritten.map((name) => `update Command ${name}`),
     ]);
     stack.program('module.exports = require("p2p-fleet");');
     expect(await stack.mustUp()).toMatch(
-      /Resources:\n\s+\+ 1 created\n\s+~ 4 updated\n\s+5 changes/,
+      /Resources:\n\s+\+ 8 created\n\s+~ 4 updated\n\s+12 changes/,
     );
     stack.program(component);
     expect(await stack.mustUp()).toMatch(/Resources:\n\s+\+ 1 created\n\s+\d+ unchanged/);
     expect(await stack.changes()).toEqual([]);
-    expect(await stack.urns()).toHaveLength(before.length + 2);
+    expect(await stack.urns()).toHaveLength(before.length + 9);
     const reworded = JSON.stringify(debt).replace(/fleet trust h\d/g, "npx fleet trust --all");
     expect((await records()).get("prod")?.["debt"]).toEqual(JSON.parse(reworded));
   });

@@ -91,6 +91,7 @@ it("keeps the hosts through stack rename", async () => {
 describe("new Fleet in a larger program", () => {
   const OWN = 'new pulumi.ComponentResource("team:index:Dashboard", "dashboard");';
   const FLEET = 'exports.peers = new Fleet("training", Fleet.stackSettings()).peers;';
+  const ofFleet = async () => (await cli.urns()).filter((urn) => urn.includes("p2p:components:"));
 
   it("takes the function's place, and refuses a destroy", async () => {
     cli.program(OWN + FLEET);
@@ -105,11 +106,28 @@ describe("new Fleet in a larger program", () => {
     expect((await cli.urns()).filter((urn) => urn.endsWith("::dashboard"))).toEqual([]);
   });
 
-  it("is not deleted by an up of a program that has lost it", async () => {
-    cli.program(OWN);
-    const { code, said } = await harmless("up --yes");
-    expect([code === 0, said]).toEqual([false, expect.stringContaining("npx fleet destroy")]);
+  it.each(["up --yes", "up --yes --skip-preview", "destroy --yes --skip-preview --run-program"])(
+    "loses nothing in %s of a program that lacks it",
+    async (line) => {
+      const before = await ofFleet();
+      cli.program(OWN);
+      const { code, said } = await harmless(line);
+      cli.program(OWN + FLEET);
+      expect([code === 0, said]).toEqual([false, expect.stringContaining("npx fleet destroy")]);
+      expect(await ofFleet()).toEqual(before);
+    },
+  );
+
+  it("stays whole in a destroy --exclude-protected, if it is protected", async () => {
+    cli.program(OWN + FLEET.replace("stackSettings()", "stackSettings(), { protect: true }"));
+    await cli.must("up --yes --skip-preview");
+    const before = await ofFleet();
+    const line = "destroy --yes --skip-preview --run-program --exclude-protected";
+    expect(await harmless(line)).toMatchObject({ code: 0 });
+    expect(await ofFleet()).toEqual(before);
+    expect((await cli.urns()).filter((urn) => urn.endsWith("::dashboard"))).toEqual([]);
     cli.program(OWN + FLEET);
+    await cli.must("up --yes --skip-preview");
   });
 });
 

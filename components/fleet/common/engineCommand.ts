@@ -25,6 +25,8 @@ export interface EngineCommand {
   /** True for `refresh` and `destroy`, which run the program with `--run-program`, but create and update nothing. */
   readonly skipsUpdates: boolean;
   readonly destroys?: true;
+  /** A destroy leaves out the protected resources, and what they depend on. */
+  readonly excludesProtected?: true;
   /** True for a preview that makes an update plan, and for an update that has to follow one. */
   readonly usesPlan: boolean;
   /** The engine reads its resources first, and drops deleted ones from the state. */
@@ -73,7 +75,7 @@ export function readEngineCommand(
   if (verb === "refresh") return { skipsUpdates: true, usesPlan: false };
   const variable = (name: string): string => environment[`PULUMI_OPTION_${name}`] ?? "";
   const isOn = (name: string): boolean =>
-    hasSwitch(given, name) || /^(true|1)$/.test(variable(name.toUpperCase()));
+    hasSwitch(given, name) || /^(true|1)$/.test(variable(name.toUpperCase().replaceAll("-", "_")));
   const usesPlan =
     valuesOf(given, "plan", "save-plan").length > 0 ||
     variable(verb?.startsWith("pre") ? "SAVE_PLAN" : "PLAN") !== "" ||
@@ -87,7 +89,13 @@ export function readEngineCommand(
   const selects = hasVariable || targets.length + excluded.length > 0;
   const selection = selects && { selection: { targets, excluded, isExact } };
   if (DESTROYING.includes(verb ?? ""))
-    return { skipsUpdates: true, usesPlan: false, destroys: true, ...selection };
+    return {
+      skipsUpdates: true,
+      usesPlan: false,
+      destroys: true,
+      ...(isOn("exclude-protected") && { excludesProtected: true }),
+      ...selection,
+    };
   return {
     skipsUpdates: false,
     usesPlan,

@@ -11,7 +11,7 @@ import {
   STACK_ADVICE,
   whyDowngrade,
 } from "../../shared/version";
-import { DESTROY_REFUSED, hasGuard, sparesAll } from "../common/destroyGuard";
+import { DESTROY_REFUSED, hasGuard, hasGuardChain, sparesAll } from "../common/destroyGuard";
 import { nextNonce } from "../common/nonce";
 import {
   pathInFleet,
@@ -37,6 +37,7 @@ import { planInventory, type Planned } from "../resources/inventory";
 import { keptOutputs, outputsForPlan } from "../resources/operations";
 import {
   isInline,
+  isProtected,
   preventDeletions,
   requireSdkMembers,
   untestedSdkWarning,
@@ -146,7 +147,8 @@ export class FleetResource extends pulumi.ComponentResource {
     const resources = resourcesOf(state, prefix);
     // No host and no API is contacted. The engine refreshes or deletes the resources as the state has them.
     if (engineCommand().skipsUpdates) {
-      refuseDestroy(urn, resources, placement.outputs);
+      const isSpared = engineCommand().excludesProtected && isProtected(this);
+      if (!isSpared) refuseDestroy(urn, resources, placement.outputs);
       await registerProviders(resources, this, prefix);
       return keptOutputs(placement.outputs, stackOutputs(state), work?.planned) as CommonOutputs;
     }
@@ -164,6 +166,7 @@ export class FleetResource extends pulumi.ComponentResource {
       nonce: nextNonce(resources),
       stack: pulumi.getStack(),
       hasGuard: hasGuard(resources),
+      hasGuardChain: hasGuardChain(resources, prefix),
       plannedSteps: () => steps.planned(resources),
     };
     const outputs = await convergeFleet(
@@ -296,7 +299,7 @@ function withoutStack(error: unknown): pulumi.RunError {
   return bare;
 }
 
-/** With `--run-program`, the engine would reach the delete hook only after it has deleted other resources. */
+/** With `--run-program`, the hook alone would not stop a destroy with targets, or one that continues on errors. */
 function refuseDestroy(fleet: string, resources: StackResources, last: Outputs): void {
   const { destroys, selection } = engineCommand();
   if (!destroys || sparesAll([fleet, ...Object.keys(resources)], selection)) return;

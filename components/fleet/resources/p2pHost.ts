@@ -17,6 +17,7 @@ import { connectionInputs, pluginConnection } from "./connection";
 import { valueOf } from "./engineRecord";
 import { type Call, HostCommands } from "./hostCommands";
 import { inputForPlan } from "./operations";
+import { isProtected } from "./sdk";
 import { engineCommand } from "./stackRun";
 import { steps } from "./steps";
 
@@ -99,6 +100,8 @@ export class P2pHost {
       },
       {
         parent: this.opts.parent,
+        // Their parent is never protected, so they cannot inherit this.
+        ...(isProtected(this.opts.parent.fleet) && { protect: true }),
         dependsOn: this.previousCommand,
         hooks: steps().hooks,
         // The input of `join` has the auth key, and the provider repeats its inputs as outputs.

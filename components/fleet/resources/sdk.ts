@@ -60,6 +60,11 @@ export function childrenOf(parent: pulumi.Resource | undefined): pulumi.Resource
   return [...(internals?.__childResources ?? [])];
 }
 
+/** Returns whether a resource has `protect`, of its own or from a parent. It is false if the SDK does not tell. */
+export function isProtected(resource: pulumi.Resource | undefined): boolean {
+  return (resource as { __protect?: boolean } | undefined)?.__protect === true;
+}
+
 /**
  * Keeps the engine from deleting what a failed fleet did not register. After an inline program that did not throw, the
  * SDK tells the engine to delete before it looks for errors, so this run's own connection leaves that message out.

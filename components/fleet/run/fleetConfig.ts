@@ -29,6 +29,8 @@ export interface Scope {
   readonly stack?: string;
   /** Says whether the state refuses `pulumi destroy`. @default no run has decided that yet */
   readonly hasGuard?: boolean | undefined;
+  /** Says whether the state has the components from which that guard hangs. @default false */
+  readonly hasGuardChain?: boolean;
   /** Returns a preview's steps for the fleet's resources outside the hosts. @default none */
   readonly plannedSteps?: () => Promise<readonly PlannedStep[]>;
 }

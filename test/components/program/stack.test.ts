@@ -183,7 +183,7 @@ const TUNNELS = {
 
 const command = (stdin: unknown, options = {}) => ({
   type: "command:remote:Command",
-  parent: "hosts",
+  parent: "host commands",
   // There is no `create`, because the program runs the command, and no `delete`, because the host may be gone by then.
   inputs: { connection: SECRET, stdin, logging: "none", addPreviousOutputInEnv: false },
   // The provider's package sets these two.
@@ -212,8 +212,22 @@ function commands(host: string, manager: string) {
   };
 }
 
+const EMPTY = { type: "p2p:components:P2pHost", parent: "fleet" };
+
+// `hosts` has the hook that refuses a destroy. The engine meets it first, because its chain is the longest.
+const GUARD = {
+  "delete guard 1": EMPTY,
+  ...Object.fromEntries(
+    [2, 3, 4, 5, 6].map((n) => [
+      `delete guard ${n}`,
+      { ...EMPTY, dependsOn: [`delete guard ${n - 1}`] },
+    ]),
+  ),
+  hosts: { ...EMPTY, dependsOn: ["delete guard 6"] },
+};
+
 const COMMANDS = {
-  hosts: { type: "p2p:components:P2pHost", parent: "fleet" },
+  "host commands": EMPTY,
   ...commands("hub-1", "systemd"),
   ...commands("hub-2", "systemd"),
   ...commands("hub-3", "systemd"),
@@ -241,6 +255,7 @@ it("declares these resources in the first run", async () => {
     ...TAILNET,
     ...ACCESS,
     ...TUNNELS,
+    ...GUARD,
     ...COMMANDS,
   });
   const { acl } = resources["tailnet-policy"]?.["inputs"] as { acl: string };
@@ -252,6 +267,16 @@ it("declares these resources in the first run", async () => {
     "tag:vultr-nodes",
   ];
   expect(parse(acl).grants).toEqual([{ src: tags, dst: tags, ip: ["tcp:8779"] }]);
+});
+
+it("gives no resource as long a chain of dependencies as the one that refuses a destroy", async () => {
+  const { resources } = await up();
+  const depthOf = (name: string): number => {
+    const { parent = [], dependsOn = [] } = resources[name] ?? {};
+    return 1 + Math.max(0, ...([parent, dependsOn].flat() as string[]).map(depthOf));
+  };
+  const deep = Object.keys(resources).filter((name) => depthOf(name) >= depthOf("hosts"));
+  expect(deep).toEqual(["hosts"]);
 });
 
 it("lets the second run neither write the policy, make a join key, run a command nor import again", async () => {

@@ -17,11 +17,14 @@ describe("the parents of the hosts' commands", () => {
     const { outputs, registered } = await preview(folder, { previous });
     const { stateFormat } = outputs;
     const parents = registered.filter(({ type }) => type === "p2p:components:P2pHost");
-    return { stateFormat, parents: parents.map(({ name }) => name) };
+    return {
+      stateFormat,
+      parents: parents.map(({ name }) => name).filter((name) => !name.startsWith("delete guard")),
+    };
   }
 
   it("are one for all hosts in a new stack, also in its later runs", async () => {
-    const one = { stateFormat: 2, parents: ["hosts"] };
+    const one = { stateFormat: 2, parents: ["host commands", "hosts"] };
     expect(await previewAfter({})).toEqual(one);
     expect(await previewAfter({ hosts: HOSTS, stateFormat: 2 })).toEqual(one);
   });
