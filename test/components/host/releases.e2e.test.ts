@@ -4,8 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { secretEnvPart } from "../../../components/features/jobs/part";
 import { agentDir } from "../../../components/host/agent";
+import { compareCarried } from "../../../components/host/carried";
 import { compareActivate, comparePrepare, factsRequest } from "../../../components/host/compare";
 import { type Facts } from "../../../components/host/facts";
+import { releasesIn } from "../../../components/host/facts/history";
 import {
   type Phase,
   phaseText,
@@ -19,7 +21,13 @@ import {
   renderPrepare,
   renderSecrets,
 } from "../../../components/host/render";
-import { bringsNewCode, hasFailedBefore, undoesRollback } from "../../../components/host/restart";
+import {
+  bringsNewCode,
+  hasFailedBefore,
+  hasLeftPackages,
+  hasLeftSettings,
+  undoesRollback,
+} from "../../../components/host/restart";
 import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
 import { describeUnless } from "../../skip";
 import { Box } from "./box";
@@ -59,7 +67,11 @@ describeUnless(obstacle)("releases on one host", () => {
   let box: Box;
   const commitOf = (tag: string): string => box.sh(`git -C /srv/origin rev-parse ${tag}`).trim();
 
-  function specsOf(tag: string, environment: Record<string, string> = { SETTING: tag }) {
+  function specsOf(
+    tag: string,
+    environment: Record<string, string> = { SETTING: tag },
+    secret = tag,
+  ) {
     const plan = planOf({
       name: "c2",
       connection: { ...planOf().connection, user: "root" },
@@ -77,7 +89,7 @@ describeUnless(obstacle)("releases on one host", () => {
       deadlineSeconds: 240,
       source: { repository: "file:///srv/origin", commit: commitOf(tag) },
       requirements: { file: "requirements.txt" },
-      parts: [secretEnvPart({ SECRET: tag }, "root") ?? []].flat(),
+      parts: [secretEnvPart({ SECRET: secret }, "root") ?? []].flat(),
     };
     return {
       prepare: renderPrepare(plan, options),
@@ -241,15 +253,15 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
     });
   });
 
-  it("rolls back by hand once, with commit, packages, settings and secrets", () => {
-    const [one, two] = [specsOf("one"), specsOf("two")];
+  it("rolls back by hand once, with commit, packages and settings, but keeps the secrets", () => {
+    const [one, two] = [specsOf("one", undefined, "two"), specsOf("two")];
     expect(ship("two").ok).toBe(true);
     expect(box.sh("ls /etc/ringrift/secret-env-* | wc -l")).toBe("1\n");
     const previous = { digest: one.activate.digest, commit: commitOf("one"), otherPackages: true };
     expect(facts().release.previous).toMatchObject(previous);
     box.sh(`cd ${CHECKOUT}; git reflog expire --expire=now --all; git gc -q --prune=now`);
     expect(byHand("rollback")).toMatchObject({ ok: true, release: one.activate.digest });
-    expect([onDisk(), running()]).toEqual(["one\none\n", ONE]);
+    expect([onDisk(), running()]).toEqual(["one\none\n", "one one 4.0 one two"]);
     const after = facts();
     expect(comparePrepare(one.prepare, after)).toEqual([]);
     expect(compareActivate(one.activate, after)).toEqual([]);
@@ -263,6 +275,40 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
       { action: "up", outcome: "ok", operator: "ada", commit: commitOf("two") },
       { action: "up", outcome: "interrupted" },
     ]);
+  });
+
+  it("carries the lead and a secret into a held release, and leaves all else as it is", () => {
+    const leading = { SETTING: "two", RINGRIFT_IS_COORDINATOR: "true" };
+    const held = specsOf("two", leading, "three");
+    prepare("two");
+    const before = facts("two");
+    expect(run("prepare", { ...held.prepare, keepsStaged: true }).ok).toBe(true);
+    expect(run("secrets", held.secrets).ok).toBe(true);
+    expect(compareCarried(held.activate.release, before)).toHaveLength(2);
+    expect(run("activate", { ...held.activate, keepsRelease: true }).error).toBeUndefined();
+    expect([onDisk(), running()]).toEqual(["one\none\n", "one one 4.0 one three"]);
+
+    const after = facts("two");
+    const kept = ({ release, prepared, jobs, history }: Facts) => {
+      const { previous, rolledBackFrom, deploys, deploy, verdicts } = release;
+      const records = { previous, rolledBackFrom, deploys, deploy, verdicts };
+      return { ...records, prepared, hasVenv: jobs.isPending, releases: releasesIn(history) };
+    };
+    expect(kept(before)).toMatchObject({ hasVenv: true, prepared: { hasCommit: true } });
+    expect(kept(after)).toEqual(kept(before));
+    expect([compareCarried(held.activate.release, after), after.release.runs]).toEqual([[], true]);
+    expect(hasLeftSettings(held.activate, after)).toBe(true);
+    expect(box.sh("ls /etc/ringrift/secret-env-* | wc -l")).toBe("1\n");
+  });
+
+  it.each([
+    ["tqdm==5.0", true],
+    ["tqdm>=5", false],
+  ])("knows whether %s is what the rollback has left", (line, isLeft) => {
+    box.sh(`echo '${line}' > ${CHECKOUT}/common.txt`);
+    const found = facts();
+    box.sh(`git -C ${CHECKOUT} checkout -q common.txt`);
+    expect(hasLeftPackages(found)).toBe(isLeft);
   });
 
   it("soaks a healthy commit, and restarts it on request", () => {

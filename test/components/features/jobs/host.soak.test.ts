@@ -238,8 +238,8 @@ CUDA_VISIBLE_DEVICES=1\nNVIDIA_API_KEY=owners\nHF_TOKEN=owners\n`;
     expect(run("prepare", { ...none.prepare, dropsSecrets: true }).ok).toBe(true);
     expect(run("activate", none.activate).ok).toBe(true);
     expect([environment()["STORE_KEY"], holders()]).toEqual([undefined, ""]);
-    const rollback = run("rollback", { node: plan.name, health: none.activate.health });
-    expect(rollback.error).toContain("a secret variable that was since taken from this host");
+    expect(run("rollback", { node: plan.name, health: none.activate.health }).ok).toBe(true);
+    expect([environment()["STORE_KEY"], holders()]).toEqual([undefined, ""]);
   });
 
   it("does not install again what the daemon's user has in their home", () => {
