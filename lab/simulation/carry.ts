@@ -1,7 +1,7 @@
 /** Gives a release the leader, the voters and the secrets of another, like payload/agent/release/leadership.py. */
 
 import { sha256 } from "../../components/host/digest";
-import { NODE_CONF, STAND_INS, VENV_PYTHON } from "../../components/host/names";
+import { NODE_CONF, SECRET_ENV, STAND_INS, VENV_PYTHON } from "../../components/host/names";
 import { releaseDigest } from "../../components/host/render";
 import { serviceDigest } from "../../components/host/renderTeamServices";
 import {
@@ -114,4 +114,20 @@ export function carry<Spec extends ActivatePresent>(
     services: services?.map((one) => ({ ...one, digest: serviceDigest(one.program, moved) })),
   };
   return { ...spec, release, digest: releaseDigest(release) };
+}
+
+/**
+ * Returns what a host goes back to if the target fails, like `with_fallback` in payload/agent/release/versions.py. A
+ * simulated host keeps its release as it is if its role was to change.
+ */
+export function fallbackOf<Spec extends ActivatePresent>(own: Spec, target: ActivatePresent): Spec {
+  const [led, leads] = [own, target].map(
+    ({ release }) => release.launch.environment["RINGRIFT_IS_COORDINATOR"],
+  );
+  if (led !== leads || carry(own, target).digest === target.digest) return own;
+  const secrets = Object.fromEntries([
+    ...Object.entries(target.release.secrets).filter(([path]) => !path.startsWith(SECRET_ENV)),
+    ...Object.entries(own.release.secrets).filter(([path]) => path.startsWith(SECRET_ENV)),
+  ]);
+  return carry(own, { ...target, release: { ...target.release, secrets } });
 }

@@ -23,7 +23,7 @@ import {
   type SecretFile,
   type SecretsSpec,
 } from "../../components/host/spec";
-import { carry } from "./carry";
+import { carry, fallbackOf } from "./carry";
 import { PendingSwitch, type View } from "./pendingSwitch";
 import { Releases, type Version } from "./releases";
 import { type Canary, compare, type Failure, staysUntried } from "./soak";
@@ -438,6 +438,7 @@ export class SimulatedHost {
     return {
       ok: true,
       steps: [SERVICE_RESTART],
+      release: spec.digest,
       ...(soaks && { soaked: spec.soakSeconds }),
       ...(isUntried && { staysUntried: true }),
     };
@@ -538,6 +539,7 @@ export class SimulatedHost {
     const steps = [SERVICE_RESTART, { name: failure.step, status: "failed", error: failure.error }];
     this.releases.fail(spec, this.active, { action, error });
     if (!this.active) return { ...failed(error), steps };
+    this.active = fallbackOf(this.active, spec);
     const before = commitOf(this.active.release);
     const other = before !== null && before !== commitOf(spec.release) && { commit: before };
     const rollback = { to: this.active.digest, ok: true, ...other };

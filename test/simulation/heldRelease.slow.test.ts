@@ -1,7 +1,7 @@
 /** A hold on a release holds only the release: hosts still take a new leader, new voters and new secrets. */
 
 import { leads } from "../../lab/simulation/host";
-import { withoutWaiting } from "./stack";
+import { NO_FORWARDERS, withoutWaiting } from "./stack";
 import { ReleasingFleet } from "./walk/releases/fleet";
 import { simulateDate } from "./walk/search";
 
@@ -93,6 +93,26 @@ it("ends no training, and lets the worker take the secrets after its job", async
   fleet.wait(5);
   expect([commits(), secretsOn("w1")]).toEqual(["22222", expect.stringContaining("new-key")]);
   expect(fleet.drained).toEqual(["w2"]);
+});
+
+it("keeps a worker on withdrawn code from work after its restart", async () => {
+  fleet.hosts.host("w1").releases.previous = undefined;
+  await fleet.rollBack();
+  leak();
+  const { lines } = await up();
+  expect([commits(), secretsOn("w1")]).toEqual(["11121", expect.stringContaining("new-key")]);
+  expect(fleet.drained).toEqual(["w1"]);
+  expect(lines.join()).not.toContain("switch-unsettled");
+});
+
+it("switches all daemons to a new token together without forwarders, although the canary fails", async () => {
+  Object.assign(fleet.settings, NO_FORWARDERS);
+  await up();
+  fleet.commit("crashing");
+  fleet.settings["clusterToken"] = "new-token";
+  await up();
+  expect(commits()).toBe("22222");
+  expect(fleet.names.filter((name) => !secretsOn(name).includes("new-token"))).toEqual([]);
 });
 
 it("restarts no voter that the quorum needs", async () => {

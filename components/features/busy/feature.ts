@@ -191,12 +191,18 @@ class BusyRun implements FeatureRun {
   ): Promise<void> {
     const { name, facts } = task;
     const before = beforeRollout(task, this.rules);
+    const { activate } = result;
+    // What the agent has carried gives the host's release another digest.
+    const release = task.heldRelease && activate.kind === "verdict" && activate.verdict.release;
+    const carried = release ? { release } : {};
     const request =
       awaited === "wanted release"
         ? armRequest(task, this.start, end)
         : awaited === "run" &&
-          end.runDeploy &&
-          awaitRun(name, end.runDeploy.earlier, this.start.shardPlan);
+          end.runDeploy && {
+            ...awaitRun(name, end.runDeploy.earlier, this.start.shardPlan),
+            ...carried,
+          };
     const keepsEarlierSwitch = awaited === "earlier switch";
     // This run's drain ends, and the switch stays. From then on, that switch decides whether the host is drained.
     if (keepsEarlierSwitch && before === "hold") await this.send(task, { action: "release" });

@@ -292,7 +292,7 @@ export class Waves {
       )
     )
       await this.proveNewCode();
-    if (members("token").some((host) => turns.withoutCanary ?? turns.canaryRefusal(host)))
+    if (members("token").some((host) => turns.canaryRefusal(host)))
       turns.failures.stopped ??=
         "the token is not switched before a canary has tried the new release";
     for (const change of ["token", "paths"] as const)
