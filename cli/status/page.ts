@@ -2,6 +2,8 @@
 
 import { describeUnmanaged } from "../../components/features/rentals/unmanaged";
 import { plural } from "../../components/fleet/common/amounts";
+import { patternOf } from "../../components/fleet/report/foldRecap";
+import { clipMiddle } from "../../components/shared/columns";
 import { escapeHtml } from "../../components/shared/html";
 import { type Adviser, plainAdviser } from "../shared/advice/adviser";
 import { attentionOf } from "../shared/advice/attention";
@@ -10,7 +12,7 @@ import { exitCodeOf } from "../shared/health/exitCode";
 import { type FleetStatus } from "../shared/health/fleetStatus";
 import { hostCount, isPart } from "../shared/health/part";
 import { verdictOf } from "../shared/health/verdict";
-import { fold, foldedList, HOSTS_ID, linked, time } from "./html";
+import { fold, foldedList, HOSTS_ID, idOf, linked, time } from "./html";
 import { cards } from "./pageCards";
 import { hostTable } from "./pageHosts";
 import { problemSection } from "./pageProblems";
@@ -23,6 +25,9 @@ import { SHOWN_CONCERNS } from "./section";
 
 /** A page is old after this long, and one that is refreshed only after three of its pauses more. */
 const FRESH_SECONDS = 600;
+
+/** A note names all its hosts, and is folded if it is longer than this. */
+const NOTE_COLUMNS = 200;
 
 export interface PageOptions {
   /** A browser reloads the page after this many seconds. @default never */
@@ -97,9 +102,18 @@ function toneOf(status: FleetStatus, concerns: readonly Concern[]): string {
 /** Renders the terminal's notes, and the entries of nodes that joined by themselves. The round has its own section. */
 function notesSection(status: FleetStatus, { context }: Adviser): string {
   const notes = [
-    ...remarksOf({ ...status, round: undefined, unmanaged: [] }, context.observation.probes),
+    ...remarksOf(
+      { ...status, round: undefined, unmanaged: [] },
+      context.observation.probes,
+      Infinity,
+    ),
     ...(status.unmanaged ?? []).map(describeUnmanaged),
-  ].map((note) => linked(note));
+  ].map((note) => {
+    const short = clipMiddle(note, NOTE_COLUMNS);
+    return short === note
+      ? linked(note)
+      : fold(idOf("note", patternOf(note, [])), escapeHtml(short), linked(note));
+  });
   if (notes.length === 0) return "";
   return `<h2>Notes</h2>\n${foldedList("notes", "notes", notes, SHOWN_CONCERNS)}\n`;
 }

@@ -89,7 +89,7 @@ export function serviceTable(hosts: readonly RoundHost[]): string {
 }
 
 export function copyTable(hosts: readonly RoundHost[], standby?: StandbyStatus): string {
-  const { summary, behind } = copyRows(hosts);
+  const { summary, behind } = copyRows(hosts, true);
   if (summary === "" && !standby) return "";
   const stateCell = (row: CopyRow) =>
     `<span class="${row.failing.length > 0 ? "ill" : ""}">${linked(describeLag(row))}</span>`;
@@ -100,7 +100,7 @@ export function copyTable(hosts: readonly RoundHost[], standby?: StandbyStatus):
   const line = standby
     ? `<p class="${standby.isStale ? "ill" : ""}">Standby: ${escapeHtml(standby.text)}</p>\n`
     : "";
-  return `<h2>Copies</h2>\n${summary && `<p>${summary}</p>\n`}${line}${shortTable("copies", columns, behind)}\n`;
+  return `<h2>Copies</h2>\n${summary && `<p>${escapeHtml(summary)}</p>\n`}${line}${shortTable("copies", columns, behind)}\n`;
 }
 
 function shortTable<Row>(id: string, columns: Column<Row>[], rows: readonly Row[]): string {

@@ -23,10 +23,14 @@ import { tunnelRemarks } from "./tunnelRemarks";
 const SHOWN_HOSTS = 3;
 
 /** Returns the notes. The observer's come last, because a busy fleet always has some. */
-export function remarksOf(status: FleetStatus, probes?: FleetObservation["probes"]): string[] {
+export function remarksOf(
+  status: FleetStatus,
+  probes?: FleetObservation["probes"],
+  shown = SHOWN_HOSTS,
+): string[] {
   const { hosts, leader, identity, tunnels, round = [], unmanaged = [] } = status;
   const about = (names: readonly string[], text: string) =>
-    names.length === 0 ? [] : [`${hostList(names, SHOWN_HOSTS)}: ${wordedFor(names, text)}`];
+    names.length === 0 ? [] : [`${hostList(names, shown)}: ${wordedFor(names, text)}`];
   const details = hosts
     .filter(({ state }) => state === "HEALTHY")
     .map((one) => ({ host: one.host, text: otherDetail(one, status, probes?.get(one.host)) }))
@@ -41,18 +45,18 @@ export function remarksOf(status: FleetStatus, probes?: FleetObservation["probes
   return [
     ...(isUsual ? [] : [describeLeaderTrouble(leader)]),
     ...about(exposed, "the daemon listens on all addresses, and no firewall of ours guards it"),
-    ...newErrorRemarks(hosts),
-    ...(identity ? describeIdentity(identity).slice(1) : []),
-    ...alike(details).map(({ text }) => text),
+    ...newErrorRemarks(hosts, shown),
+    ...(identity ? describeIdentity(identity, shown).slice(1) : []),
+    ...alike(details, null, shown).map(({ text }) => text),
     ...about(leader?.withoutJobs ?? [], NO_JOBS),
     ...linkNotes(round),
     ...about(tunnels?.unknown ?? [], "nobody answers at this tunnel's name"),
-    ...tunnelRemarks(status, SHOWN_HOSTS),
+    ...tunnelRemarks(status, shown),
     ...about(
       unmanaged.map(({ node }) => node),
       "joined by itself, and is not in the inventory; --full shows the entry to add",
     ),
-    ...observedRemarks(hosts),
+    ...observedRemarks(hosts, shown),
   ];
 }
 
@@ -85,18 +89,20 @@ function otherDetail(
 }
 
 /** Quotes the errors that recent releases have brought, each once for all of its hosts. */
-export function newErrorRemarks(hosts: readonly HostStatus[]): string[] {
+export function newErrorRemarks(hosts: readonly HostStatus[], shown = SHOWN_HOSTS): string[] {
   const found = hosts.flatMap((one) => errorLines(one).map((text) => ({ host: one.host, text })));
-  return alike(found).map(({ text }) => text);
+  return alike(found, null, shown).map(({ text }) => text);
 }
 
 /** Says where programs have stalled and what has taken the memory. Stalls of running releases come first. */
-export function observedRemarks(hosts: readonly HostStatus[]): string[] {
+export function observedRemarks(hosts: readonly HostStatus[], shown = SHOWN_HOSTS): string[] {
   const remarks = (isEarlier: boolean) =>
     alike(
       hosts
         .filter(({ observed }) => (observed?.stalls[0]?.isEarlier ?? false) === isEarlier)
         .flatMap((one) => observedLine(one).map((text) => ({ host: one.host, text }))),
+      null,
+      shown,
     );
   return [...remarks(false), ...remarks(true)].map(({ text }) => text);
 }

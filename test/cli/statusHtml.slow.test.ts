@@ -84,6 +84,12 @@ it("has the terminal's notes", () => {
   expect(page).toContain("<li>h1: the daemon listens on all addresses");
 });
 
+it("names every host of a note", () => {
+  const names = Array.from({ length: 60 }, (_, index) => `gpu-${index}`);
+  const page = pageOf(names.map((host) => ({ host, listens: "all, exposed" })));
+  expect(page).toContain(`</summary>${names.join(", ")}: the daemon listens`);
+});
+
 it("has the middle of a long error", async () => {
   const lastError = `ValueError: ${"before ".repeat(35)}MIDDLE${" after".repeat(35)}`;
   const { service } = healthy("w1");

@@ -37,6 +37,7 @@ export function wordedFor(names: readonly string[], text: string): string {
 export function alike<T extends HostFinding>(
   findings: readonly T[],
   leader?: string | null,
+  shown = SHOWN_HOSTS,
 ): AlikeFindings<T>[] {
   const sorted = [...findings].sort((a, b) => byNumber(a.host, b.host));
   const keyOf = ({ host, text, kind = "" }: T) =>
@@ -44,7 +45,7 @@ export function alike<T extends HostFinding>(
   return groupBy(sorted, keyOf, ([first], members) => {
     const names = [...new Set(members.map(({ host }) => host))];
     const isSame = members.every(({ text }) => text === first.text);
-    const who = first.host === leader ? `${leader} (the leader)` : hostList(names, SHOWN_HOSTS);
+    const who = first.host === leader ? `${leader} (the leader)` : hostList(names, shown);
     const text = `${who}: ${wordedFor(names, first.text)}${isSame ? "" : ALIKE}`;
     return { first, members, names, text };
   }).sort((a, b) => b.names.length - a.names.length);

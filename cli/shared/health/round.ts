@@ -169,7 +169,11 @@ export interface CopyRow extends Lag {
 }
 
 /** Sums up the copies. `behind` has the failing receivers first, then those that have been behind for longest. */
-export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind: CopyRow[] } {
+/** @param isWhole the summary has every host's notes, and not only the first */
+export function copyRows(
+  hosts: readonly RoundHost[],
+  isWhole = false,
+): { summary: string; behind: CopyRow[] } {
   const all = hosts.flatMap(({ host, copies }) => (copies ? [{ ...copies, host }] : []));
   const behind = all
     .filter(({ text }) => text !== "current")
@@ -187,7 +191,10 @@ export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind
       : `; ${plural(paced, "large database")} copied less often, to take at most 5 % of the time`;
   const kept = all.flatMap((row) => displacedNotes(row).map((note) => `; on ${row.host}, ${note}`));
   const more = kept.length > 1 ? `; likewise on ${plural(kept.length - 1, "other host")}` : "";
-  return { summary: summary + wait + pace + (kept[0] ?? "") + more, behind };
+  return {
+    summary: summary + wait + pace + (isWhole ? kept.join("") : (kept[0] ?? "") + more),
+    behind,
+  };
 }
 
 /** Describes a receiver's lag, with what holds it up, unless that is among the problems. */

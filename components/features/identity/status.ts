@@ -77,23 +77,23 @@ const isWorkersMatch = ({ role, method, path }: CertificateRefusal): boolean =>
   role === "worker" && method === "POST" && path === "/tournament/match";
 
 /** Returns a summary, then a line for each finding. */
-export function describeIdentity(status: IdentityStatus): string[] {
+export function describeIdentity(status: IdentityStatus, shown = SHOWN): string[] {
   const { mode, stragglers, outdated, refusals } = status;
   const sendersOf = (fits: typeof isGuestsClaim): string[] =>
     [...new Set(refusals.filter(fits).map(({ node }) => node))].sort();
   const [guests, organizers] = [sendersOf(isGuestsClaim), sendersOf(isWorkersMatch)];
   const some = (lines: readonly string[]): readonly string[] =>
-    lines.length <= SHOWN ? lines : [...lines.slice(0, SHOWN), `and ${lines.length - SHOWN} more`];
+    lines.length <= shown ? lines : [...lines.slice(0, shown), `and ${lines.length - shown} more`];
   return [
     mode === "required"
       ? "nodes have to show their certificates"
       : `certificates are optional${stragglers.length === 0 ? ", and no node is known to lack one" : ""}`,
     ...some(stragglers.map(({ node, why }) => `${node} uses no certificate: ${why}`)),
     ...(outdated.length > 0
-      ? [`the list of nodes is out of date on ${hostList(outdated, SHOWN)}`]
+      ? [`the list of nodes is out of date on ${hostList(outdated, shown)}`]
       : []),
     ...(guests.length > 0
-      ? [`guests get no work until you adopt them: ${hostList(guests, SHOWN)}`]
+      ? [`guests get no work until you adopt them: ${hostList(guests, shown)}`]
       : []),
     ...some(
       refusals
@@ -105,7 +105,7 @@ export function describeIdentity(status: IdentityStatus): string[] {
     ),
     ...(organizers.length > 0
       ? [
-          `tournament matches from ${hostList(organizers, SHOWN)} were not played, because workers may not start jobs on other nodes; this is expected`,
+          `tournament matches from ${hostList(organizers, shown)} were not played, because workers may not start jobs on other nodes; this is expected`,
         ]
       : []),
   ].map((line) => line.replace(/\s+/g, " "));
