@@ -37,6 +37,12 @@ export function severityOf(code: FindingCode): Severity {
   return CODES[code].severity;
 }
 
+/** Returns whether a finding lies in this host's entry. */
+export function isAboutHost(name: string, { path }: Finding): boolean {
+  const entry = formatPath(["hosts", name]);
+  return path === entry || path.startsWith(`${entry}.`) || path.startsWith(`${entry}[`);
+}
+
 /** Formats a path as `hosts.gpu-7.ssh_port`, `p2p_voters[3]` or `hosts["a b"]`. */
 export function formatPath(path: Path): string {
   return path.reduce<string>((text, segment) => {

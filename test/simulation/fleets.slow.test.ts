@@ -139,9 +139,7 @@ describe("a fleet with an ID", () => {
 
   it.each(["present", "absent"])("holds the other one's hosts with p2p:state %s", async (state) => {
     const { said } = await up(stackOf(PROD, { fleetId: "staging", state }, prod.hosts));
-    expect(said).toMatch(
-      /belongs to the stack test, which has no p2p:fleetId.*P2P_CLAIM_HOSTS=true/,
-    );
+    expect(said).toMatch(/belongs to the fleet without a p2p:fleetId.*P2P_CLAIM_HOSTS=true/);
     expect([prod.hosts.calls.filter((call) => !call.includes("probe")), devices.size]).toEqual([
       [],
       2,
@@ -152,7 +150,7 @@ describe("a fleet with an ID", () => {
   it("takes a host with the override, and then cannot change its ID", async () => {
     const staging = stackOf({ h1: "hetzner" }, { fleetId: "staging" }, prod.hosts);
     await up(staging, { P2P_CLAIM_HOSTS: "true" });
-    expect((await prod.preview()).said).toContain("which has the p2p:fleetId staging");
+    expect((await prod.preview()).said).toContain("it belongs to the fleet staging");
     staging.settings["fleetId"] = "test";
     await expect(staging.preview()).rejects.toThrow("this stack runs the fleet staging");
   });

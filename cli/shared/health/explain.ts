@@ -16,7 +16,7 @@ import { type QueueNodeRow } from "../../../components/host/facts/queue";
 import { type ProbeResult } from "../../../components/host/probe/types";
 import { lockedFacts } from "../../../components/host/sudoPassword";
 import { type UnreachableKind, type KeyFault } from "../../../components/ssh/failure";
-import { type Finding, formatPath } from "../../../hosts/finding";
+import { type Finding, isAboutHost } from "../../../hosts/finding";
 import { hostPort } from "../../../hosts/plan/addresses";
 import { type ShownAction, shownAction } from "../../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type HostPlan } from "../../../hosts/plan/types";
@@ -163,7 +163,9 @@ export function explain(
       coordinator: isDeployed && host.coordinator,
       leaving: !isDeployed && host.leaving,
     },
-    findings: findings.filter((finding) => finding.severity !== "info" && isAbout(name, finding)),
+    findings: findings.filter(
+      (finding) => finding.severity !== "info" && isAboutHost(name, finding),
+    ),
     status,
     ...(hasSelfManagedLeader(observation.status) ? { leaderIsSelfManaged: true as const } : {}),
     login: isDeployed && probe ? loginOf(host, probe) : null,
@@ -195,11 +197,6 @@ export function explain(
  */
 export function mayHaveStopped({ login }: Pick<Explanation, "login">): boolean {
   return login !== null && ["unresolved", "refused", "timed-out"].includes(login.result);
-}
-
-export function isAbout(name: string, { path }: Finding): boolean {
-  const entry = formatPath(["hosts", name]);
-  return path === entry || path.startsWith(`${entry}.`) || path.startsWith(`${entry}[`);
 }
 
 function loginOf({ name, connection }: DeployHostPlan, probe: ProbeResult): LoginAttempt {

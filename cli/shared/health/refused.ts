@@ -1,9 +1,8 @@
 /** Finds the hosts that should run, but cannot be asked because their entries have errors. Pure. */
 
+import { formatPath, isAboutHost } from "../../../hosts/finding";
 import { type Inventory } from "../../../hosts/inventory";
-import { formatPath } from "../../../hosts/finding";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { isAbout } from "./explain";
 
 /** Stands in the tables where other hosts have their state. */
 export const ENTRY_ERROR = "error in the inventory";
@@ -45,7 +44,7 @@ function mayBeWanted(name: string, { fleet, findings }: Inventory): boolean {
   return (
     entry.p2pEnabled ??
     findings.some(
-      (one) => one.path === key || (one.code === "misspelt-action-key" && isAbout(name, one)),
+      (one) => one.path === key || (one.code === "misspelt-action-key" && isAboutHost(name, one)),
     )
   );
 }

@@ -168,8 +168,10 @@ export interface CopyRow extends Lag {
   readonly host: string;
 }
 
-/** Sums up the copies. `behind` has the failing receivers first, then those that have been behind for longest. */
-/** @param isWhole the summary has every host's notes, and not only the first */
+/**
+ * Sums up the copies. `behind` has the failing receivers first, then those that have been behind for longest.
+ * @param isWhole the summary has every host's notes, and not only the first
+ */
 export function copyRows(
   hosts: readonly RoundHost[],
   isWhole = false,

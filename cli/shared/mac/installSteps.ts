@@ -10,8 +10,8 @@ import { type NextStep } from "../../../components/fleet/next/nextStep";
 import { shortCommit } from "../../../components/fleet/run/versions";
 import { type Facts } from "../../../components/host/facts";
 import { isCommitId } from "../../../components/host/facts/deploys";
-import { hostList } from "../../../components/shared/hostList";
 import { lacksSpace } from "../../../components/host/facts/storage";
+import { hostList } from "../../../components/shared/hostList";
 import { type ReleaseMove } from "../restarts/rollbackPlan";
 import { stepInRollback } from "../restarts/rollbackSteps";
 
