@@ -45,10 +45,14 @@ function contentOf({ groups }: RunRecap, { entries }: ChangePlan): Content {
   const effects = entries.filter(
     ({ section }) => section !== "inventory" && section !== "settings",
   );
-  const changes = effects.map(({ hosts, name, text, lines = [] }) => ({
-    hosts,
-    text: [name === undefined ? text : `${name}: ${text}`, ...lines].map(singleLine).join("\n    "),
-  }));
+  const changes = effects.map(
+    ({ hosts, name, text: shown, reviewed: text = shown, lines = [] }) => ({
+      hosts,
+      text: [name === undefined ? text : `${name}: ${text}`, ...lines]
+        .map(singleLine)
+        .join("\n    "),
+    }),
+  );
   return { outcomes, changes };
 }
 

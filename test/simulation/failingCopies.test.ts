@@ -64,3 +64,16 @@ it("also asks a Mac whose sudo needs a password", async () => {
     Promise.resolve({ ok: true, milliseconds: 1, code: SUDO_REFUSED, stdout: "", stderr: "" });
   expect(await upWith(failing("quota", 3600))).toContain("from w2 to h1 has been failing");
 });
+
+it("is red if such a Mac has lost its ratings, in a fleet without a standby", async () => {
+  stack.edit("h1", { p2p_managed: "installer", supervisor: "launchd" });
+  stack.hosts.run = () =>
+    Promise.resolve({ ok: true, milliseconds: 1, code: SUDO_REFUSED, stdout: "", stderr: "" });
+  stack.hosts.moreFacts = (name, { transfers }) =>
+    name === "h1" ? { transfers: { ...transfers, loss: "no ratings" } } : {};
+  const { recap } = await stack.up();
+  expect([recap.light, recap.conditions?.map(({ code }) => code)]).toEqual([
+    "red",
+    expect.arrayContaining(["data-lost"]),
+  ]);
+});

@@ -3,11 +3,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { hiddenReview, sinceReview } from "../../cli/ci/review";
 import { RULES } from "../../components/features/copies/part";
 import { RECORDS_FOLDER } from "../../components/features/repair/records";
 import { REPAIR_VARIABLE } from "../../components/fleet/settings/unattended";
 import { NODES } from "../../components/host/forwarderNames";
 import { type Entry } from "../../lab/simulation/inventory";
+import { recapOf } from "../components/fleet/plan/screens";
 import { SimulatedStack, withoutWaiting } from "./stack";
 
 jest.mock("../../components/features/repair/programDigest", () => ({
@@ -54,7 +56,11 @@ describe("a new choice", () => {
     delete stack.settings["standby"];
     stack.hosts.moreFacts = (name) => (name === "h1" ? { sizes: [3 * 2 ** 30, 2 ** 36] } : {});
     const { said } = await stack.preview();
+    const reviewed = hiddenReview(await recapOf(stack, "preview"));
     expect(said).toMatch(/h2 becomes the standby; its first copy .* has 3.0 GiB, and up to 64/);
+    // The data grows between a pull request's review and its merge.
+    stack.hosts.moreFacts = (name) => (name === "h1" ? { sizes: [2 ** 32, 2 ** 37] } : {});
+    expect(sinceReview(reviewed, await recapOf(stack, "preview"))).toEqual([]);
     expect(await stack.pending()).toEqual(["h2-prepare: runs"]);
     expect((await stack.up()).recap.light).toBe("green");
     expect([standbys(), stack.hosts.started, await stack.pending()]).toEqual([["h2"], [], []]);
@@ -78,6 +84,13 @@ describe("a new choice", () => {
     expect((await stack.up()).said).toContain("no host keeps a copy of the leader's data");
     expect(standbys()).toEqual([]);
     stack.hosts.faults.delete("h3");
+    expect(await standbysAfterUp()).toEqual(["h3"]);
+  });
+
+  it("takes the voter that has a copy from before a reinstall", async () => {
+    stack.hosts.moreFacts = (name, { transfers }) => ({
+      transfers: { ...transfers, hasStore: name === "h3" },
+    });
     expect(await standbysAfterUp()).toEqual(["h3"]);
   });
 

@@ -1,5 +1,6 @@
 /** Judges each host and the fleet by what the probes have found. */
 
+import { describeLoss } from "../../../components/features/copies/loss";
 import { findCopy } from "../../../components/features/copies/standbyCopy";
 import { describeDrain } from "../../../components/features/drain/text";
 import { describeFailover } from "../../../components/features/failover/text";
@@ -33,7 +34,7 @@ import {
 } from "../../../components/fleet/voters/leadership";
 import { isAlive, isSeenAlive } from "../../../components/fleet/voters/quorum";
 import { judgeWork, leaderLimits } from "../../../components/fleet/work/judge";
-import { type WorkStatus } from "../../../components/fleet/work/types";
+import { type Problem, type WorkStatus } from "../../../components/fleet/work/types";
 import { type Facts } from "../../../components/host/facts";
 import { type DrainFact } from "../../../components/host/facts/drain";
 import { type GpuStatus, gpuStatus } from "../../../components/host/facts/gpu";
@@ -44,8 +45,8 @@ import {
   torchWarnings,
   uncheckedTorch,
 } from "../../../components/host/notes/jobs";
-import { describeOpenPorts } from "../../../components/host/notes/openPorts";
 import { textsOf } from "../../../components/host/notes/note";
+import { describeOpenPorts } from "../../../components/host/notes/openPorts";
 import { lacksStartFiles, startWarnings } from "../../../components/host/notes/start";
 import { volumeWarnings } from "../../../components/host/notes/volume";
 import { type ProbeResult } from "../../../components/host/probe/types";
@@ -191,7 +192,11 @@ export function judgeFleet(
   const leader = found.length === 0 ? undefined : leaderStatus(seen, plan);
   const lostContact = leader?.state === "none" ? undefined : findLostContact(plan, seen);
   const round = judgeRound(hosts, seen, leader, options);
-  const problems = [...(round.problems ?? []), ...withdrawnProblems(plan, probes)];
+  const problems = [
+    ...lossOfMac(plan.coordinator, probes, round),
+    ...(round.problems ?? []),
+    ...withdrawnProblems(plan, probes),
+  ];
   return {
     hosts: hosts.map((host) => withCause(host, probes.get(host.host))),
     voters: {
@@ -214,6 +219,19 @@ function withCause(host: HostStatus, probe: ProbeResult | undefined): HostStatus
   if (host.state === "HEALTHY") return host;
   const lastError = probe && "facts" in probe ? probe.facts?.lastError : null;
   return { ...host, code: STATES[host.state].code, ...(lastError && { lastError }) };
+}
+
+/** A leading Mac whose sudo needs a password tells of its own loss, even if no standby has reported that. */
+function lossOfMac(
+  leader: string | null,
+  probes: ReadonlyMap<string, ProbeResult>,
+  { problems = [] }: FleetRound,
+): Problem[] {
+  const probe = probes.get(leader ?? "");
+  if (!leader || probe?.class !== "degraded") return [];
+  const text = describeLoss(new Map([[leader, probe.facts ?? undefined]]), leader);
+  const isKnown = problems.some(({ kind }) => kind === "data-lost");
+  return text === undefined || isKnown ? [] : [{ kind: "data-lost", host: null, text }];
 }
 
 /** Holds what the probes of all hosts show together, on which the status of each host depends. */

@@ -10,7 +10,7 @@ import { copierProgram, copiesPart } from "./part";
 import { refuseEarlyMove } from "./resources/earlyMove";
 import { leaderDataNotices, restoreNotices } from "./resources/leaderData";
 import { withPrefetch } from "./resources/prefetch";
-import { copyRuleNotices } from "./ruleNotices";
+import { askLockedMacs, copyRuleNotices } from "./ruleNotices";
 import { standbyChoiceOf, standbyFeature } from "./standby/feature";
 import { dataRulesOf } from "./standbyRules";
 import { uncoveredStorage } from "./uncovered";
@@ -25,8 +25,12 @@ export const copiesFeature: Feature = (start, before = []): Promise<FeatureRun> 
     const { standby } = choice;
     if (config.state === "present")
       notices.push(...uncoveredStorage(start.text, start.shardPlan, { ...config, standby }));
-    const ofCopies = await copyRuleNotices(end, start);
-    notices.push(...leaderDataNotices(end, start, standby), ...ofCopies, ...restoreNotices(end));
+    const ofMacs = await askLockedMacs(end, start);
+    notices.push(
+      ...leaderDataNotices(end, start, standby, ofMacs),
+      ...copyRuleNotices(end, start, ofMacs),
+      ...restoreNotices(end),
+    );
   };
   if (!carriesTransfers(config)) return Promise.resolve({ finish, notices: () => notices });
   const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);

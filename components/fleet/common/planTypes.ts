@@ -12,6 +12,8 @@ export interface Change {
   readonly isDetail?: true | undefined;
   /** Screens show this statement in place of `name` and `text`, except with `--details`. */
   readonly short?: string | undefined;
+  /** A review compares this in place of `text`, whose figures change by themselves. */
+  readonly reviewed?: string | undefined;
   /** Screens show it below this heading. @default that of its section */
   readonly shownIn?: Heading | undefined;
   /** A person has made it, in the inventory, the settings or on the host. So every host's own is shown. */

@@ -71,7 +71,7 @@ export function warn(text: string, about: { host?: string; row?: pulumi.Resource
 /** Announces a change that no host's drift shows, such as one at an API. A preview has it in the plan, and `up` logs it. */
 export function announce(
   text: string,
-  section: "outside" | "irreversible" | "members" = "outside",
+  section: "outside" | "irreversible" = "outside",
   hosts: readonly string[] = [],
   precaution?: string,
 ): void {
@@ -91,6 +91,11 @@ export function announceList(name: string, text: string, lines: readonly string[
 export function planOutside(changes: readonly Change[]): void {
   for (const change of changes)
     logs.getStore()?.entries.push({ ...change, section: "outside", hosts: [] });
+}
+
+/** Puts a change of a host's role into a preview's plan. */
+export function planRole(change: Change): void {
+  logs.getStore()?.entries.push({ ...change, section: "members", hosts: [] });
 }
 
 /** Tells a preview's plan that it could not look at something, so that it does not claim that nothing changes. */

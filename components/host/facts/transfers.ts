@@ -112,6 +112,8 @@ export const transfersFact = z
     guard: alteration.nullable(),
     /** Only a host that receives copies has this. */
     copies: copiesFact.optional().catch(undefined),
+    /** The host has a copy of a leader's data, whether or not it is the standby now. */
+    hasStore: z.boolean().optional(),
     /** Only on a leader that has lost data: what is gone. */
     loss: text(400).optional().catch(undefined),
   })

@@ -56,6 +56,17 @@ def loss(folder: str = COPIER_FOLDER) -> str | None:
         return None
 
 
+def has_store(access: dict[str, Any]) -> bool:
+    """Tells whether the shared folders have a confirmed copy of a leader's data, unrestored."""
+    try:
+        record: StoreRecord = read(
+            os.path.dirname(access["folders"][0]) + "/data/standby/copy.json"
+        )
+        return "confirmed" in record and record.get("restoredTerm") != record["term"]
+    except (OSError, ValueError, LookupError, TypeError, AttributeError):
+        return False
+
+
 def read(path: str, max_bytes: int = MAX_BYTES) -> Any:
     """Reads untrusted JSON safely as root: it follows no symlink and never blocks on a FIFO."""
     with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW), "rb") as stream:

@@ -36,6 +36,7 @@ def fact(spec: dict[str, object] | None) -> dict[str, object]:
     return {
         **({"copies": copies} if copies else {}),
         **({"loss": loss} if loss else {}),
+        **({"hasStore": True} if spec and copy_status.has_store(spec) else {}),
         "access": "absent"
         if not text
         else "current"

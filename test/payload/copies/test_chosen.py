@@ -127,6 +127,17 @@ class Beginning(WithChosen):
             self.put("copies.json", {"rules": [], "standby": rules})
             self.assertEqual(tenure.has_standby(str(self.state)), waits, rules)
 
+    def test_a_store_counts_without_rules_until_it_is_restored(self):
+        def has_store():
+            return copy_status.has_store(self.host.read("transfers.json"))
+
+        self.assertFalse(has_store())
+        self.sync()
+        self.put("copies.json", {"rules": []})
+        self.assertTrue(has_store())
+        self.store.update({"restoredTerm": 1})
+        self.assertFalse(has_store())
+
     def test_the_plan_gets_the_size_of_what_the_rules_copy(self):
         for path, size in (("a.npz", 100), ("auto_1.npz", 20), ("tmp.npz", 3)):
             self.leader.write("data/training/" + path, bytes(size))

@@ -15,6 +15,7 @@ import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { type Standby } from "../../../fleet/settings/features/standby";
 import { carriesTransfers } from "../../../fleet/settings/transfersMode";
 import { assignLeader, isFlagged } from "../../../fleet/state/leader";
+import { type Facts } from "../../../host/facts";
 import { leftBehind, obstaclesOf, withoutTransfers } from "../leftBehind";
 import { dataNotices } from "../notices";
 
@@ -45,6 +46,7 @@ export function leaderDataNotices(
   { tasks, results }: RunEnd,
   { config, plan, shardPlan, previous }: RunStart,
   standby: Standby | null,
+  ofMacs: ReadonlyMap<string, Facts>,
 ): Notice[] {
   const to = plan.coordinator;
   if (config.state !== "present" || to === null) return [];
@@ -53,7 +55,8 @@ export function leaderDataNotices(
   const isNew = own ? !isFlagged(own, true) : previous.leader?.node !== to;
   const from = assignLeader(to, previous.leader).movedFrom.at(-1)?.host;
   const hasCopies = carriesTransfers(config);
-  if (!isNew || from === undefined) return hasCopies ? dataNotices(facts, to, standby?.host) : [];
+  if (!isNew || from === undefined)
+    return hasCopies ? dataNotices(new Map([...facts, ...ofMacs]), to, standby?.host) : [];
   const moves = tasks.has(to) ? isPlanned(results.get(to)) : shardPlan.hosts.has(to);
   if (!pulumi.runtime.isDryRun() || !moves) return [];
   const lose = (text: string, precaution?: string): void =>

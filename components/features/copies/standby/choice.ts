@@ -22,8 +22,10 @@ export interface StandbySituation {
   readonly hasLoss: boolean;
   /** These voters answer, and do not lead. */
   readonly answering: readonly string[];
-  /** These voters have a complete copy of the leader's data. */
+  /** These voters have the standby's rules, and a complete copy of the leader's data. */
   readonly holders: readonly string[];
+  /** In a stack without a state, these of `answering` have a copy from an earlier installation. */
+  readonly withStore: readonly string[];
 }
 
 /** Returns the state after a run that may choose. */
@@ -56,11 +58,11 @@ function isReplaced(named: string, { plan, last, isMoving, answering }: StandbyS
 }
 
 function chosenHost(situation: StandbySituation): string | undefined {
-  const { last, holders, hasLoss, answering } = situation;
+  const { plan, last, holders, withStore, hasLoss, answering } = situation;
   if (last.host !== undefined && stays(last.host, situation)) return last.host;
-  const holder = holders.find((name) => stays(name, situation));
+  const holder = holders.find((name) => stays(name, situation)) ?? bestVoter(plan, withStore);
   // A new standby would get nothing from a leader that has lost its data.
-  return holder ?? (hasLoss ? undefined : bestVoter(situation.plan, answering));
+  return holder ?? (hasLoss ? undefined : bestVoter(plan, answering));
 }
 
 function stays(name: string, { plan, isMoving, hasLoss }: StandbySituation): boolean {

@@ -8,7 +8,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { matchesLimit } from "../../../fleet/common/limit";
 import { type Notice } from "../../../fleet/conditions/notice";
 import { ALL_HOSTS, change } from "../../../fleet/conditions/step";
-import { announce } from "../../../fleet/resources/previewLog";
+import { planRole } from "../../../fleet/resources/previewLog";
 import {
   type Feature,
   type FeatureRun,
@@ -74,8 +74,11 @@ class StandbyRun implements FeatureRun, StandbyChoice {
     const { start, standby, situation } = this;
     if (!situation) return;
     this.found = withoutCopyNotices(standby, situation, end);
-    if (pulumi.runtime.isDryRun() && standby?.isChosen && standby.host !== situation.last.host)
-      announce(await describeFirstCopy(standby, situation, end, start), "members");
+    const isNew = standby?.isChosen && standby.host !== situation.last.host;
+    if (!isNew || !pulumi.runtime.isDryRun()) return;
+    const reviewed = `${standby.host} becomes the standby`;
+    const copy = await describeFirstCopy(standby, situation, end, start);
+    planRole({ text: `${reviewed}; ${copy}`, reviewed });
   }
 
   notices(): readonly Notice[] {

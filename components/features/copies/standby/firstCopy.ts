@@ -1,4 +1,4 @@
-/** Describes a newly chosen standby for the plan, with the size of what it will fetch from the leader. */
+/** Says for the plan how much a newly chosen standby will fetch from the leader. */
 
 import { size } from "../../../fleet/common/amounts";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
@@ -13,10 +13,9 @@ export async function describeFirstCopy(
   { tasks }: RunEnd,
   { config, connector, plan }: RunStart,
 ): Promise<string> {
-  const role = `${standby.host} becomes the standby`;
-  if (holders.includes(standby.host)) return `${role}, and goes on with the copy that it has`;
+  if (holders.includes(standby.host)) return "it goes on with the copy that it has";
   const leader = plan.hosts.get(plan.coordinator ?? "");
-  const unknown = `${role}; the size of its first copy is not known, because the leader cannot be asked`;
+  const unknown = "the size of its first copy is not known, because the leader cannot be asked";
   // A Mac whose sudo needs a password has no task, but its user can read the data.
   if (leader?.action !== "deploy" || !(leader.byInstaller || tasks.get(leader.name)?.facts))
     return unknown;
@@ -27,5 +26,5 @@ export async function describeFirstCopy(
   const [bytes, gameBytes] = asked.get(name)?.sizes ?? [];
   if (bytes === undefined) return unknown;
   const more = gameBytes ? `, and up to ${size(gameBytes)} of games if its disk has room` : "";
-  return `${role}; its first copy of the leader's data has ${size(bytes)}${more}`;
+  return `its first copy of the leader's data has ${size(bytes)}${more}`;
 }

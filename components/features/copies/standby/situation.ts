@@ -36,6 +36,9 @@ export function situationOf(
   // The standby may have taken over and died, without a run in between that could have chosen another.
   const { node, stepsDown } = previous.leader ?? {};
   const deadLeader = node && node !== leader && stepsDown && !answers(node) ? node : undefined;
+  const answering = voters.filter(
+    (name) => name !== leader && answers(name) && !(isMoving && isLeading(name)),
+  );
   return {
     plan,
     named,
@@ -47,9 +50,10 @@ export function situationOf(
     isMoving,
     hasLoss:
       describeLoss(new Map([...trustedFacts, [leader, seen.get(leader)]]), leader) !== undefined,
-    answering: voters.filter(
-      (name) => name !== leader && answers(name) && !(isMoving && isLeading(name)),
-    ),
+    answering,
+    withStore: previous.leader
+      ? []
+      : answering.filter((name) => seen.get(name)?.transfers.hasStore),
     holders: voters.filter((name) => ageOf(name) < Infinity).sort((a, b) => ageOf(a) - ageOf(b)),
   };
 }

@@ -1,6 +1,7 @@
 /** `p2p:standby`, and what commands say about its copy. */
 
 import { describeMove } from "../../../../cli/leader/data";
+import { judgeFleet } from "../../../../cli/shared/health/fleetStatus";
 import { hostRound, judgeRound } from "../../../../cli/shared/health/round";
 import { judgeStandby } from "../../../../cli/shared/health/standbyLine";
 import { copyTable } from "../../../../cli/status/pageRound";
@@ -10,9 +11,12 @@ import { isFresh } from "../../../../components/features/copies/standbyCopy";
 import { standbyRules } from "../../../../components/features/copies/standbyRules";
 import { whyNoStandby } from "../../../../components/fleet/settings/features/standby";
 import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
-import { type Facts } from "../../../../components/host/facts";
-import { type StandbyCopy } from "../../../../components/host/facts/transfers";
+import { type Facts, factsSchema, NOTHING_FOUND } from "../../../../components/host/facts";
+import { NO_TRANSFERS, type StandbyCopy } from "../../../../components/host/facts/transfers";
+import { type ProbeResult } from "../../../../components/host/probe/types";
 import { loadInventory } from "../../../../hosts/inventory";
+import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { SOUND_HOST } from "../../../../lab/simulation/soundHost";
 
 function read(standby: unknown, more: Record<string, string> = {}) {
   const text = typeof standby === "string" ? standby : JSON.stringify(standby);
@@ -172,6 +176,23 @@ describe("the copy", () => {
       host: null,
       summary: expect.stringContaining(text) as string,
     });
+  });
+
+  it("is not needed for status to learn of the loss of a Mac whose sudo needs a password", () => {
+    const { plan } = fleetOf("a", ", p2p_managed: false");
+    const transfers = { ...NO_TRANSFERS, loss: "no ratings" };
+    const facts = factsSchema.parse({
+      ...SOUND_HOST,
+      ...NOTHING_FOUND,
+      node: "a",
+      error: null,
+      transfers,
+    });
+    const probe = { class: "degraded", reason: "sudo", facts, milliseconds: 1 } as ProbeResult;
+    const deployed = [plan.hosts.get("a") as DeployHostPlan];
+    expect(judgeFleet(deployed, new Map([["a", probe]]), plan).problems).toMatchObject([
+      { kind: "data-lost", text: expect.stringContaining("no ratings") as string },
+    ]);
   });
 
   it("is described by fleet leader NAME, or what stays behind", () => {
