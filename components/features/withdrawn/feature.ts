@@ -14,6 +14,7 @@ import { Deploys } from "../../fleet/deploys/deploys";
 import { isDeployedCommit, isNamedCommit } from "../../fleet/deploys/namedCommit";
 import { isLateFailure } from "../../fleet/deploys/verdicts";
 import { type NextStep } from "../../fleet/next/nextStep";
+import { stackName } from "../../fleet/resources/stackRun";
 import { holdRelease, keepsRelease } from "../../fleet/run/holdRelease";
 import { holdTask } from "../../fleet/run/holdTask";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
@@ -85,8 +86,8 @@ class ReleaseHolds implements FeatureRun {
     });
     if (guarded.some((task, index) => task !== tasks[index]))
       this.next = unseen
-        ? stepsToPull(this.commit, unseen)
-        : stepsToPin(this.commit, deploys.fleet);
+        ? stepsToPull(this.commit, unseen, stackName())
+        : stepsToPin(this.commit, deploys.fleet, stackName());
     return Promise.resolve(withWholeMove(guarded));
   }
 
