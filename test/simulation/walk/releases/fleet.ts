@@ -127,9 +127,11 @@ export class ReleasingFleet extends SimulatedStack {
       if (begun >= killedAfter) return { kind: "lost", why: "the run was killed" };
       if (phase !== "activate") return runPhase(connection, phase, stdin);
       begun++;
-      const { node: host, soakSeconds } = JSON.parse(stdin) as ActivatePresent;
+      const { node: host, soakSeconds, keepsRelease } = JSON.parse(stdin) as ActivatePresent;
       const from = this.commitOn(host);
       const result = await runPhase(connection, phase, stdin);
+      // Such a restart is no attempt at the pinned code, as long as it really keeps the commit.
+      if (keepsRelease && this.commitOn(host) === from) return result;
       const { outcome = "lost", error = "" } = result.kind === "verdict" ? result.verdict : {};
       activations.push({ host, from, isSoaked: Boolean(soakSeconds), outcome, error });
       return result;
