@@ -134,6 +134,7 @@ function projectFolder(lab: Lab): string {
  */
 export function upgradeSettings(text: string): string {
   const document = parseDocument(text);
+  document.deleteIn(["config", "p2p:identity"]);
   const hadSharedSecret = document.deleteIn(["config", "p2p:fleetSecret"]);
   if (!hadSharedSecret && !document.hasIn(["config", "p2p:identitySecret"]))
     document.setIn(["config", "p2p:paths", "enabled"], false);

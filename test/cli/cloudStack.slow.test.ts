@@ -12,7 +12,7 @@ import { PulumiCloud, Secret } from "./pulumiCloud";
 import { fleetAsync } from "./run";
 
 const IMPORT = "environment: [fleet/prod]\n";
-const NEEDS_SECRET = "config:\n  p2p:identity: required\n  p2p:paths: {enabled: true}\n";
+const NEEDS_SECRET = "config:\n  p2p:paths: {enabled: true}\n";
 const inventoryOf = (name: string): string =>
   `p2p_voters: [${name}]\nhosts:\n  ${name}: {ssh_host: 192.0.2.1, role: coordinator, status: ready, p2p_enabled: true, ringrift_path: ~/r/ai-service}\n`;
 

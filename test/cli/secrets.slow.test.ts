@@ -32,7 +32,6 @@ describe("the secrets that a stack needs", () => {
     ["one without forwarders", { paths: '{"enabled":false}' }, []],
     ["one that has the secret", { identitySecret: "[secret]" }, []],
     ["one without the voters", { shard: '{"voters":"main"}' }, []],
-    ["one that requires identities", { identity: "required" }, ["identitySecret"]],
     ["one with brokers", { relay: nats }, ["identitySecret", "relaySecret"]],
   ])("%s", (_, values, create) =>
     expect(needsOf(new Map(Object.entries(values))).create).toEqual(create),

@@ -36,7 +36,7 @@ describe("without p2p:identitySecret", () => {
   });
 
   it("a fleet with certificates is told to restore it, but can be uninstalled", async () => {
-    await install({ relay: "on", identity: "required", standby: "h2" });
+    await install({ relay: "on", standby: "h2" });
     stack.settings["identitySecret"] = undefined;
     await expect(stack.up()).rejects.toThrow(/^p2p:identitySecret is gone.* Restore it/);
     stack.settings["state"] = "absent";
@@ -48,7 +48,7 @@ describe("without p2p:identitySecret", () => {
 });
 
 it("takes the forwarders away with p2p:paths.enabled: false alone", async () => {
-  await install({ identity: "required" });
+  await install({});
   stack.settings["paths"] = { enabled: false };
   const { recap, outputs } = await stack.up();
   expect([recap.light, started()]).toEqual(["green", HOSTS]);

@@ -15,7 +15,7 @@ import { expandPreset, isPresetSetting, type PresetValue } from "./preset";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
 import { resolveRollout, type RolloutSettings } from "./rollout";
 import { SETTINGS } from "./schema";
-import { REMOVED_SECRETS, SECRETS, type SecretName } from "./secrets";
+import { REMOVED_SETTINGS, SECRETS, type SecretName } from "./secrets";
 import { carriesTransfers, stepsToTransfers } from "./transfersMode";
 
 /** Where the settings come from: the running program, or the stack's own file. */
@@ -108,16 +108,17 @@ export function readSettings(source: SettingsSource): ReadSettings {
   const hasIdentities = has("identitySecret");
   const paths = activePaths(values.paths, fail);
   const lacksIdentitySecret = paths !== null && !hasIdentities;
-  const sharedSecretSettings = [
-    ...REMOVED_SECRETS.filter((name) => source.names.includes(name)),
-    ...(values.identity === "off" || values.identity === "both" ? ["identity"] : []),
-  ];
+  // An earlier Pulumi.yaml gives `identity` an empty default.
+  const sharedSecretSettings = REMOVED_SETTINGS.filter(
+    (name) => source.names.includes(name) && source.get(name) !== "",
+  );
   const onboarding = values.onboarding ?? "manual";
   const isAuthByDefault = values.requireAuth === null && paths !== null && has("clusterToken");
   const requireAuth = values.requireAuth ?? isAuthByDefault;
   const rollout = resolveRollout(values.rollout, given("rollout"), values.healthSeconds, fail);
   const startGeneration = generationWhileOff(given("selfProvisioning"));
-  mistakes.push(...unknownSettings(source.names, [...Object.keys(SETTINGS.shape), ...SECRETS]));
+  const names = source.names.filter((name) => !REMOVED_SETTINGS.includes(name));
+  mistakes.push(...unknownSettings(names, [...Object.keys(SETTINGS.shape), ...SECRETS]));
   return {
     settings: {
       ...values,

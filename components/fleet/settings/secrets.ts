@@ -23,8 +23,10 @@ export const SECRET_MEANINGS = {
     "A dead man's switch outside the fleet: the monitors report there every 30 to 60 seconds.",
 } as const;
 
-/** Releases up to 0.13.0 had these. A stack that still has one is told to remove it, and its value stays hidden. */
-export const REMOVED_SECRETS: readonly string[] = ["fleetSecret", "joinAccess"];
+/** The values of these former settings stay hidden. */
+const REMOVED_SECRETS = ["fleetSecret", "joinAccess"];
+/** Earlier releases had these for the forwarders' shared secret. A stack that still has one is told to remove it. */
+export const REMOVED_SETTINGS: readonly string[] = [...REMOVED_SECRETS, "identity"];
 
 export type SecretName = keyof typeof SECRET_MEANINGS;
 /** The names of all settings whose values are hidden. */

@@ -58,6 +58,7 @@ describe("the settings of a lab that an older version started", () => {
   it.each([
     ["keep it without forwarders", {}, OFF],
     ["lose the shared secret", { ...ON, "p2p:fleetSecret": { secure: "v1:shared" } }, ON],
+    ["lose p2p:identity", { ...own, "p2p:identity": "required" }, own],
     ["keep a secret that the user has set", own, own],
   ])("%s", (_, before, after) => {
     const text = stringify({ encryptionsalt: "salt", config: { "p2p:relay": "on", ...before } });

@@ -2,7 +2,6 @@
 
 import { copiesSettings } from "./copies";
 import { failoverSettings } from "./failover";
-import { identitySettings } from "./identity";
 import { jobsSettings } from "./jobs";
 import { limitsSettings } from "./limits";
 import { monitoringSettings } from "./monitoring";
@@ -25,7 +24,6 @@ import { watchdogSettings } from "./watchdog";
 export const FEATURE_SETTINGS = {
   ...tailnetSettings,
   ...tunnelsSettings,
-  ...identitySettings,
   ...pathsSettings,
   ...watchdogSettings,
   ...relaySettings,

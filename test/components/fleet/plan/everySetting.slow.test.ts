@@ -101,8 +101,7 @@ it("has values for every setting", () => {
   const all = [...Object.keys(SETTINGS.shape), ...Object.keys(SECRET_MEANINGS)];
   // Pulumi's mocks keep no state, which a new `cloudflareSecret` needs. `tokenGeneration` does the same to a host.
   // A running fleet refuses another ID, as test/simulation/fleets.slow.test.ts shows.
-  // `identity` has only one value that a run accepts.
-  const others = [...OF_THE_RUN, "identity", "cloudflareSecret", "fleetId"];
+  const others = [...OF_THE_RUN, "cloudflareSecret", "fleetId"];
   expect([...Object.keys(CHANGES), ...others].sort()).toEqual(all.sort());
 });
 

@@ -83,7 +83,6 @@ describe("readConfig", () => {
       selfProvisioning: null,
       paths: expect.objectContaining({ inboundPort: 8779 }) as unknown,
       lacksIdentitySecret: true,
-      identity: null,
       slackWebhook: undefined,
       discordWebhook: undefined,
       receiverSecret: undefined,
