@@ -29,6 +29,14 @@ export const EXCEPTIONS: readonly Exception[] = [
       .map((version) => `${version}/init up`),
     faults: [/^restarts the daemon of h1$/],
   },
+  {
+    reason:
+      "Up to 0.14.0 the list of nodes had a key for the forwarders' former shared secret. That output is not public.",
+    scripts: versions()
+      .filter((version) => /^0\.([3-9]|1[0-4])\./.test(version))
+      .map((version) => `${version}/init outputs-after-up`),
+    faults: [/^\.identity\.nodes\.[\w-]+\.tlsOnly is missing$/],
+  },
 ];
 
 export const titleOf = (project: Project, script: Script): string => `${project.id} ${script.name}`;

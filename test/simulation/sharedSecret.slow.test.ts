@@ -62,12 +62,14 @@ describe("a setting for the shared secret", () => {
 
   it.each([
     [{ fleetSecret: "left over" }, /rm p2p:fleetSecret --stack test$/],
+    [{ identity: "required" }, /rm p2p:identity --stack test$/],
     [{ identity: "both" }, /rm p2p:identity --stack test$/],
     [{ identity: "off", ...NO_FORWARDERS }, /rm p2p:identity --stack test$/],
     [{ joinAccess: "{}" }, /rm p2p:joinAccess --stack test\nA stack can no longer join/],
   ])("only has to go from a fleet that needs no migration: %j", async (settings, steps) => {
     const stack = new SimulatedStack(["h1"]);
-    stack.settings = { identity: "required" };
+    // This is the default in an earlier Pulumi.yaml.
+    stack.settings = { identity: "" };
     await stack.up();
     Object.assign(stack.settings, settings);
     await expect(stack.up()).rejects.toThrow(steps);
@@ -86,8 +88,7 @@ describe("a setting for the shared secret", () => {
 describe("without that setting", () => {
   it("one up gives every host its certificate, and restarts no daemon", async () => {
     const stack = await withSharedSecret();
-    const { recap, said } = await stack.up();
-    expect(said).toContain("from the shared secret to certificates: daemons lose each other");
+    const { recap } = await stack.up();
     expect([recap.light, certified(stack), stack.hosts.started]).toEqual(["green", HOSTS, []]);
     expect(await stack.pending()).toEqual([]);
   });
@@ -123,7 +124,7 @@ describe("without that setting", () => {
       "no-single-leader",
       "unreachable",
     ]);
-    expect(said).toContain("not known to have a certificate that works: h1, h5");
+    expect(said).toContain("not known to have a certificate that works: h5");
     expect(said).toContain("npx fleet install h1");
     stack.hosts.faults.clear();
     await stack.up({ P2P_LIMIT: "h5" });

@@ -16,7 +16,7 @@ export interface IdentityChange {
 
 const SHOWN = 20;
 
-/** Returns the sorted names of the nodes that the change locks out, including nodes outside the inventory. */
+/** Returns the sorted names of the nodes that the change locks out. */
 export function cutOffNodes(change: IdentityChange): string[] {
   const { last, next, running, supplied, seen } = change;
   const dropsRoot = last?.roots.some((root) => !next.roots.includes(root)) === true;
@@ -30,12 +30,7 @@ export function cutOffNodes(change: IdentityChange): string[] {
     if (forwarderIsSilent) return !dropsRoot && last?.nodes[name]?.tlsOnly === true;
     return identity?.ready === true && isListed(next.nodes, name, identity.fingerprint);
   };
-  const unprobedWithoutTls = [...seen.values()]
-    .flatMap((facts) => facts?.paths?.identity?.plain ?? [])
-    .filter((name) => !seen.has(name));
-  return [
-    ...new Set([...running.filter((name) => !isAccepted(name)), ...unprobedWithoutTls]),
-  ].sort();
+  return running.filter((name) => !isAccepted(name)).sort();
 }
 
 function isListed(nodes: NodeEntries, name: string, fingerprint: string | null): boolean {
@@ -48,25 +43,14 @@ export function describeCutOff(names: readonly string[], isPreview: boolean): st
   return `${verb} nodes that are not known to have a certificate that works: ${hostList(names, SHOWN)}`;
 }
 
-/** Returns whether a forwarder of an earlier release answers that knows only the shared secret. */
-export function hasOldForwarders(seen: SeenForwarders): boolean {
-  return [...seen.values()].some((facts) => facts?.paths?.error === null && !facts.paths.identity);
-}
-
 /** Returns a warning if changed and unchanged hosts cannot talk to each other while the run lasts. */
 export function splitWarning(
   last: IdentityChange["last"],
   next: Pick<IdentityState, "roots"> | undefined,
-  seen: SeenForwarders,
 ): string | undefined {
+  if (last === undefined) return undefined;
   const split = "daemons lose each other until every host has been changed";
-  if (next === undefined)
-    return last === undefined ? undefined : `the forwarders are turned off: ${split}`;
-  if (last === undefined) {
-    return hasOldForwarders(seen)
-      ? `the forwarders go from the shared secret to certificates: ${split}`
-      : undefined;
-  }
+  if (next === undefined) return `the forwarders are turned off: ${split}`;
   const [before = "", after = ""] = [last.roots[0], next.roots[0]];
   return last.roots.includes(after) && next.roots.includes(before)
     ? undefined

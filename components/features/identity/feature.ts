@@ -17,7 +17,7 @@ export const identityFeature: Feature = async (start, before = []) => {
   const trust = await openAuthorities(start);
   const warnings =
     trust === undefined
-      ? [splitWarning(start.previous.identity, undefined, new Map())]
+      ? [splitWarning(start.previous.identity, undefined)]
       : [rentedVotersWarning(start.shardPlan), workerRelaysWarning(start.plan)];
   for (const warning of start.config.state === "present" ? warnings : [])
     if (warning !== undefined) warn(warning);

@@ -35,7 +35,7 @@ export function withIdentities(routes: NodeEntries, options: MemberOptions): Nod
     const entry = host?.action === "deploy" ? routes[name] : kept.get(name);
     if (entry === undefined) return [];
     const identity = host?.action === "deploy" ? identityOf(host, options) : {};
-    const wanted = { ...entry, ...identity, tlsOnly: true as const };
+    const wanted = { ...entry, ...identity };
     return [[name, leftOut.includes(name) ? asInstalled(wanted, last[name]) : wanted]];
   });
   return Object.fromEntries(entries);

@@ -27,7 +27,7 @@ const nodeEntry = z.object({
   fingerprints: texts.optional(),
   keyGeneration: number.optional(),
   role: z.enum(["voter", "worker"]).optional(),
-  /** Tells forwarders of 0.13.0 that the shared secret does not count in its name. */
+  /** Only earlier releases have stored this. In the mode `both`, it means that the node has used its certificate. */
   tlsOnly: trueOrAbsent,
 });
 export type NodeEntry = Stored<typeof nodeEntry>;

@@ -1,7 +1,7 @@
 """
 Writes and reads the header that marks an answer as a forwarder's own or its daemon's.
 
-Mutual TLS proves who has answered. Forwarders of 0.13.0 still demand all six fields, including the
+Mutual TLS proves who has answered. Forwarders of 0.14.0 still demand all six fields, including the
 time and a final `-`, so those stay on the wire.
 """
 

@@ -94,8 +94,6 @@ class PathCheck:
                 {"path": path, "state": state, "reason": reason, "peers": names}
                 for (path, state, reason), names in groups.items()
             ],
-            # Without this key, 0.13.0 takes the host for unreachable, and could not downgrade it.
-            "isCut": False,
             "relays": {name: link.problem for name, link in self.fleet.relays.links.items()},
             "isPinging": self._is_pinging(),
         }

@@ -118,13 +118,12 @@ class ThePathCheck(unittest.TestCase):
     def test_lists_every_failing_path_whatever_the_reasons(self):
         self.assertEqual(self.report(b"/check"), 2 * 999)
 
-    def test_has_the_keys_that_0_13_0_requires_to_take_a_host_back(self):
+    def test_has_the_keys_that_0_14_0_requires_to_take_a_host_back(self):
         async def ask():
             return PathCheck(fleet_of(3)).answer(b"/check?all=1")
 
         report = asyncio.run(ask())
         self.assertLessEqual({"peers", "hasAddress", "working", "problems", "relays"}, set(report))
-        self.assertIs(report["isCut"], False)
 
 
 class Work(unittest.TestCase):

@@ -19,7 +19,7 @@ import { type NodeList } from "../../../fleet/state/nodes/list";
 import { canonicalJson, sha256 } from "../../../host/digest";
 import { waitsForJob } from "../../busy/decision";
 import { certificatePlaceholder, type Issued, nodeCertificate } from "../certificates";
-import { cutOffNodes, describeCutOff, hasOldForwarders, splitWarning } from "../cutOff";
+import { cutOffNodes, describeCutOff, splitWarning } from "../cutOff";
 import { type SeenForwarders, withIdentities } from "../members";
 import { listNotices, type ListReach } from "../notices";
 import { type HostIdentity } from "../part";
@@ -97,7 +97,7 @@ export class FleetIdentity implements FeatureRun {
       leftOut: partial.leftOut,
     });
     const guests = config.fromVoters ? last?.guests : list.head.guests;
-    const head = { ...list.head, guests, tlsOnly: true };
+    const head = { ...list.head, guests };
     // Without undefined values, and with sorted keys as in the outputs, so that kept entries give the same text.
     const body = JSON.parse(JSON.stringify({ head, nodes })) as NodeList;
     const canonical = canonicalJson(body);
@@ -129,7 +129,7 @@ export class FleetIdentity implements FeatureRun {
     if (!next || !partial.isPartial || config.state === "absent") return Promise.resolve(tasks);
     const last = previous.identity;
     const cutOff = cutOffNodes({ last, next, running: leftOut, supplied: new Set(), seen });
-    if (splitWarning(last, next, seen) !== undefined || cutOff.some((one) => leftOut.includes(one)))
+    if (splitWarning(last, next) !== undefined || cutOff.some((one) => leftOut.includes(one)))
       return Promise.resolve(partial.holdAll("the nodes' certificates change", tasks));
     const revoked = leftOut.filter((name) => {
       if (partial.spared.includes(name)) return false;
@@ -143,11 +143,11 @@ export class FleetIdentity implements FeatureRun {
   }
 
   finish(end: RunEnd): Promise<void> {
-    const { next, seen, start } = this;
+    const { next, start } = this;
     if (next === undefined || start.config.state === "absent") return Promise.resolve();
     const last = start.previous.identity;
     if (start.partial.isHeld) return Promise.resolve();
-    const warning = splitWarning(last, next, seen);
+    const warning = splitWarning(last, next);
     if (warning !== undefined) void pulumi.log.warn(warning);
     this.found = [
       ...this.cutOff(next, end),
@@ -199,11 +199,10 @@ export class FleetIdentity implements FeatureRun {
   private cutOff(next: IdentityState, end: RunEnd): Notice[] {
     if (this.isHeld()) return [];
     const { shardPlan, previous } = this.start;
-    const leavesSharedSecret = !previous.identity && hasOldForwarders(this.seen);
     const running = [...shardPlan.hosts.values()]
       .filter((host) => !isGone(host) && wasDeployed(previous.hosts[host.name]))
-      // Nobody probes those that their team installs. Their peers report them, unless no node had a certificate.
-      .filter((host) => host.action !== "deploy" || end.tasks.has(host.name) || leavesSharedSecret)
+      // Nobody probes those that their team installs.
+      .filter((host) => host.action !== "deploy" || end.tasks.has(host.name))
       .map(({ name }) => name);
     const supplied = [...end.tasks.values()]
       .filter((task) => isApplied(task, "prepare", end) && isApplied(task, "secrets", end))

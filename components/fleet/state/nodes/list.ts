@@ -34,8 +34,6 @@ export interface NodeList {
     /** Which nodes that joined by a start script are admitted. */
     readonly guests?: object;
     readonly serial?: number;
-    /** Tells forwarders of 0.13.0 that have missed a run to accept the shared secret in no name. */
-    readonly tlsOnly?: true;
   };
   readonly nodes: Readonly<Record<string, NodeEntry>>;
 }

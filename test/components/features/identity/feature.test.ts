@@ -85,7 +85,6 @@ describe("the list of nodes", () => {
   it("has a role and a certificate for each node, and is the same in the next run", async () => {
     const first = await run();
     expect(first.list).toMatchObject({
-      tlsOnly: true,
       nodes: { h1: { role: "voter" }, w1: { role: "worker" }, w2: { role: "worker" } },
     });
     const file = first.partOf("w1").secrets.find(({ path }) => path === IDENTITY_FILE);
@@ -172,21 +171,20 @@ describe("a fleet that 0.13.0 has left in the mode both", () => {
     return { memory: { ...memory, mode: "both", nodes: Object.fromEntries(nodes) } };
   }
 
-  it("requires certificates without a warning, and tells forwarders of 0.13.0 so", async () => {
+  it("requires certificates without a warning", async () => {
     const seen = everybody(reporting({ mode: "both" }));
-    const { list, notices, memory, partOf } = await run({ after: await begin(), seen });
+    const { notices, memory, partOf } = await run({ after: await begin(), seen });
     expect(partOf("w1").secrets.map(({ path }) => path)).toEqual([IDENTITY_FILE]);
-    expect(list).toMatchObject({ tlsOnly: true, nodes: { w1: { tlsOnly: true } } });
     expect([memory?.mode, notices, warnings]).toEqual(["required", [], []]);
   });
 
-  it("names who would be cut off: unreachable, in maintenance, or not in the inventory", async () => {
+  it("names who would be cut off: unreachable, or in maintenance", async () => {
     const { notices } = await run({
       after: await begin(),
       hosts: { w2: { status: "maintenance" } },
-      seen: { h1: reporting({ plain: ["vast-9"] }) },
+      seen: { h1: reporting() },
     });
-    expect(notices).toEqual([expect.stringMatching(/^yellow: .*: vast-9, w1, w2$/)]);
+    expect(notices).toEqual([expect.stringMatching(/^yellow: .*: w1, w2$/)]);
   });
 
   it("does not name an unreachable host that was seen ready", async () => {

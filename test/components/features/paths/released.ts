@@ -6,8 +6,8 @@ import { hasCommit } from "../../../history";
 import { itUnless } from "../../../skip";
 import { temporaryFolder } from "./forwarders";
 
-/** The commit of 0.13.0. */
-const RELEASED = "279fb5e1";
+/** The commit of 0.14.0. */
+const RELEASED = "b4ce3f97";
 
 export const withHistory = itUnless(!hasCommit(RELEASED) && "no Git history");
 

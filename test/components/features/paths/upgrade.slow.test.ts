@@ -1,28 +1,16 @@
-/** During an upgrade, forwarders of 0.13.0 and today's talk to each other. */
+/** During an upgrade, forwarders of 0.14.0 and today's talk to each other. */
 
-import * as path from "node:path";
 import { eventually } from "../../../eventually";
-import { answers, certified, type NodeOptions, without, writeSecretFile } from "./certified";
-import { cleanUp, edge, type Edge, identityOf, temporaryFolder } from "./forwarders";
+import { answers, certified, type NodeOptions, without } from "./certified";
+import { cleanUp, edge, type Edge } from "./forwarders";
 import { releasedForwarder, withHistory as it } from "./released";
 
 jest.setTimeout(240_000);
 afterEach(cleanUp);
 
-/** A node of 0.13.0. In the mode `both` it also has the shared secret, and signs its request for the upgrade to TLS. */
-async function released(name: string, mode: "both" | "required"): Promise<NodeOptions> {
-  const folder = temporaryFolder();
-  const write = (file: string, text: string) => {
-    writeSecretFile(path.join(folder, file), text);
-    return path.join(folder, file);
-  };
-  const { text, roots } = await identityOf(name);
-  const identity = { mode, file: write("identity", text), roots: write("roots", roots) };
-  const secretFile = write("secret", "a fleet secret of an earlier release\n");
-  return { options: { program: releasedForwarder() }, own: { identity, secretFile } };
-}
+const released = (): NodeOptions => ({ options: { program: releasedForwarder() } });
 
-describe.each(["required", "both"] as const)("a forwarder of 0.13.0 in the mode %s", (mode) => {
+describe("a forwarder of 0.14.0", () => {
   it("exchanges requests with today's directly, through a tunnel, and over either one's relay", async () => {
     let front!: Edge;
     const tunnel = async (inbound: number) => {
@@ -32,11 +20,11 @@ describe.each(["required", "both"] as const)("a forwarder of 0.13.0 in the mode 
     const role = "voter";
     const { nodes } = await certified(
       {
-        older: { role, ...(await released("older", mode)) },
+        older: { role, ...released() },
         newer: { role, paths: tunnel },
         hiddenOlder: {
           role,
-          ...(await released("hiddenOlder", mode)),
+          ...released(),
           paths: () => ({ relay: ["newer"] }),
         },
         hiddenNewer: { paths: () => ({ relay: ["older"] }) },
@@ -59,11 +47,11 @@ describe.each(["required", "both"] as const)("a forwarder of 0.13.0 in the mode 
   });
 });
 
-it.each(["voter", "worker"])("a list of nodes is fetched while the %s has 0.13.0", async (old) => {
-  const version = async (name: string) => (name === old ? await released(name, "required") : {});
+it.each(["voter", "worker"])("a list of nodes is fetched while the %s has 0.14.0", async (old) => {
+  const version = (name: string) => (name === old ? released() : {});
   const { nodes, entries } = await certified({
-    voter: { role: "voter", ...(await version("voter")) },
-    worker: await version("worker"),
+    voter: { role: "voter", ...version("voter") },
+    worker: version("worker"),
     gone: {},
   });
   await nodes.voter.install({ entries: without(entries, "gone"), serial: 2 });
