@@ -144,7 +144,8 @@ config:
   requireAuth:
     default: ""
     description: >-
-      Make the daemons require p2p:clusterToken, as soon as the token can be delivered to every deployed host.
+      Make the daemons require p2p:clusterToken. Without forwarders, this waits until every deployed host can
+      get it.
   firewall:
     default: "on"
     description: >-
@@ -171,12 +172,6 @@ config:
       (required), zone (required), zoneId (looked up), cloudflared (required), hostname ({node}.{zone}), entry
       (p2p), access (true), accessGeneration (1), accessOverlap (true), accessDuration (8760h), paths (p2p),
       protocol (auto), tokenGeneration (1), adopt (none), adoptEntry (none).
-  identity:
-    type: string
-    default: ""
-    description: >-
-      Has no effect: forwarders always require certificates (docs/security/identity.md). With off or both, a
-      run stops and says what to do.
   paths:
     type: object
     default: {}
@@ -218,12 +213,12 @@ config:
       Rules, by name, for files that nodes keep current: models to the workers, games to the leader
       (docs/operate/transfers.md).
   standby:
-    default: ""
+    default: {}
     description: >-
-      The voter that keeps a copy of the leader's data: its name, or a mapping with host. It can replace a
-      leader that is lost (docs/operate/standby.md). Keys: host (required), interval (60), maxAge (600),
-      generations (24), keepDays (14), games (true), databases ([]), files ([]), archives (none), maxDatabase
-      (1G).
+      The voter that keeps a copy of the leader's data: its name, a mapping, or false for none. It can replace
+      a leader that is lost (docs/operate/standby.md). Keys: host (a run chooses), interval (60), maxAge
+      (600), generations (24), keepDays (14), games (true), databases ([]), files ([]), archives (none),
+      maxDatabase (1G).
   env:
     type: object
     default: {}

@@ -91,7 +91,7 @@ export interface Settings {
   readonly aptMirror?: Input<string>;
   /** The daemon's copy of the inventory: `without-ssh`, `whole` or `none`. */
   readonly inventoryCopy?: Input<"without-ssh" | "whole" | "none">;
-  /** Make the daemons require `p2p:clusterToken`, as soon as the token can be delivered to every deployed host. */
+  /** Make the daemons require `p2p:clusterToken`. Without forwarders, this waits until every deployed host can get it. */
   readonly requireAuth?: Input<boolean>;
   /** Who may reach the daemons besides the fleet itself: `on`, `off` (no rules), or `{allow, hosts}` ([docs/security/overview.md](docs/security/overview.md)). */
   readonly firewall?: Input<
@@ -233,8 +233,6 @@ export interface Settings {
       readonly record?: Input<string>;
     }>;
   } | null>;
-  /** Has no effect: forwarders always require certificates ([docs/security/identity.md](docs/security/identity.md)). With `off` or `both`, a run stops and says what to do. */
-  readonly identity?: Input<"required" | "off" | "both">;
   /** Forwarders that fail over between the paths to each node: [docs/network/paths.md](docs/network/paths.md). */
   readonly paths?: Input<{
     /** `false` does without forwarders and certificates, as during a takeover. `auto` means `true`. */
@@ -345,12 +343,13 @@ export interface Settings {
       >
     >
   >;
-  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. It can replace a leader that is lost ([docs/operate/standby.md](docs/operate/standby.md)). */
+  /** The voter that keeps a copy of the leader's data: its name, a mapping, or `false` for none. It can replace a leader that is lost ([docs/operate/standby.md](docs/operate/standby.md)). */
   readonly standby?: Input<
+    | boolean
     | string
     | {
         /** A voter that does not train. */
-        readonly host: Input<string>;
+        readonly host?: Input<string>;
         /** Seconds between two copies. */
         readonly interval?: Input<number>;
         /** Seconds after which the copy is stale. */
