@@ -13,6 +13,7 @@ import { trainingOf } from "../../components/host/facts/jobs";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../shared/mac/rollback";
 import { deploysIn, refuseIfOvertaken } from "../shared/restarts/fleetDeploys";
+import { interruptibly } from "../shared/restarts/approval";
 import {
   HostSelection,
   partition,
@@ -20,23 +21,32 @@ import {
   type Reached,
 } from "../shared/restarts/hostSelection";
 import { type RollbackOptions } from "../shared/restarts/options";
+import { pauseForRollback } from "../shared/restarts/repairPause";
 import {
-  applyChange,
+  askForChange,
+  makeChange,
+  probesAfterQuestion,
   type RestartPlan,
   surveyWithVoters,
   WAVE_SETTINGS,
 } from "../shared/restarts/restart";
-import { type HostResult } from "../shared/restarts/results";
+import {
+  type HostResult,
+  INTERRUPT_NOTICE,
+  type OperationReport,
+} from "../shared/restarts/results";
 import { describeMove, moveOf } from "../shared/restarts/rollbackPlan";
 import {
   describeRollback,
   planRollback,
-  type RollbackStep,
+  type RollbackPlan,
 } from "../shared/restarts/rollbackSteps";
 import { afterSwitches, describeStop, stopRun, switchingHosts, WAY_BACK } from "./duringRun";
 import { endRollback, type StartDeploy } from "./ending";
+import { type HostState, stateOf } from "./hostStates";
 import { refuseIfUnclear, remarksOnRepeat } from "./refusals";
-import { RollbackSwitches, unseenSwitches } from "./switches";
+import { RollbackSwitches } from "./switches";
+import { rowOf, unseenSwitches } from "./switchTexts";
 
 /** The heading has the time of the deploy, so another time in a command would look like a mistake. */
 const ABOUT_FOR =
@@ -61,26 +71,20 @@ export async function rollback(
   if (!isNamed) refuseIfUnclear(selection, surveyed, options);
 
   const shown = workOf({ selection, probes, deploys, isNamed }, options);
-  const { rollback } = shown.plan;
-  const switching = rollback ? switchingHosts(selection, surveyed) : [];
-  const aboutRun =
-    switching.length > 0 ? describeStop(switching) : remarksOnRepeat(selection, shown.plan);
+  // Only a rollback of the fleet stops a run.
+  const switching = shown.plan.rollback ? switchingHosts(selection, surveyed) : [];
+  const stopsRun = switching.length > 0;
+  const aboutRun = stopsRun ? describeStop(switching) : remarksOnRepeat(selection, shown.plan);
   const heading = [describeRollback(shown.plan, isNamed) ?? [], aboutRun].flat();
   for (const line of heading) process[options.json ? "stderr" : "stdout"].write(`${line}\n`);
 
-  let work = shown;
-  const revise =
-    rollback && switching.length > 0
-      ? async (signal: AbortSignal) => (work = await afterRun(shown, rollback, options, signal))
-      : undefined;
-  const ofOthers = await applyChange(selection, probes, { ...shown.change, revise }, options);
-  const { plan, macs, hosts, unusable } = work;
-  const report = await withMacsRolledBack(selection, macs, ofOthers, plan, options);
-  const isUnfinished = report.hosts.some(
-    (one) => !["done", "unchanged"].includes(one.outcome) && !one.isArmed,
-  );
-  const explainsFor = plan.rollback && report.confirmed && isUnfinished && !options.json;
-  const notes = [...unseenSwitches(selection, plan, unusable), ...(explainsFor ? [ABOUT_FOR] : [])];
+  const unconfirmed = await askForChange(selection, probes, shown.change, options);
+  const { work, withoutMacs } = unconfirmed
+    ? { work: shown, withoutMacs: unconfirmed }
+    : await carryOut(shown, stopsRun, options);
+  const { plan, macs, hosts } = work;
+  const report = await withMacsRolledBack(selection, macs, withoutMacs, plan, options);
+  const notes = notesOn(work, report, options);
   // Stopping a run records the rollback, so only the first plan knows whether it is a repeat.
   const isRetry =
     shown.plan.isRepeated && (options.for !== undefined || selection.settings.limit.length > 0);
@@ -91,6 +95,7 @@ export async function rollback(
   );
 }
 
+/** What a rollback is planned from. */
 interface Found {
   readonly selection: HostSelection;
   readonly probes: Probes;
@@ -100,31 +105,78 @@ interface Found {
   readonly stillSwitching?: readonly string[];
 }
 
-type Work = ReturnType<typeof workOf>;
+/** A planned rollback. */
+interface Work extends Found {
+  readonly plan: RollbackPlan;
+  /** The chosen hosts that have a step in the plan. */
+  readonly hosts: readonly Reached[];
+  /** These are the Macs among them that need a password. They go back after the others. */
+  readonly macs: readonly Reached[];
+  /** The results of the chosen hosts without a step. */
+  readonly unusable: readonly HostResult[];
+  readonly switches: RollbackSwitches;
+  /** Carries the plan out, except on those Macs. */
+  readonly change: RestartPlan;
+}
+
+interface Attempt {
+  /** This differs from the plan that was shown if a run had to be stopped. */
+  readonly work: Work;
+  readonly withoutMacs: OperationReport;
+}
 
 /** Plans the rollback, and the change that carries it out. */
-function workOf(found: Found, options: RollbackOptions) {
+function workOf(found: Found, options: RollbackOptions): Work {
   const { selection, probes, deploys, isNamed } = found;
   const { macs, reached, unusable } = sortHosts(found);
   const hosts = [...reached, ...macs];
   const pin = selection.settings.source?.commit;
   const plan = planRollback(hosts, deploys, { isNamed, pin, deployId: options.for });
   const switches = new RollbackSwitches(selection, plan, probes);
-  const stepOf = ({ host }: Reached): RollbackStep => plan.steps.get(host.name) as RollbackStep;
-  const rowOf = (one: Reached): HostResult[] => {
-    const step = stepOf(one);
-    if (macs.includes(one)) return [planForMac(one, step)];
-    return step.kind === "return" ? [] : [switches.rowOf(one, step)];
-  };
+  const state = (one: Reached): HostState => stateOf(one, selection.plan, plan);
   const change: RestartPlan = {
     phase: "rollback",
-    hosts: reached.filter((one) => stepOf(one).kind === "return"),
-    others: [...hosts.flatMap(rowOf), ...unusable],
+    hosts: reached.filter((one) => state(one).step.kind === "return"),
+    others: [
+      ...reached.flatMap((one) => rowOf(state(one), plan) ?? []),
+      ...macs.map((mac) => planForMac(mac, state(mac).step)),
+      ...unusable,
+    ],
     deploy: plan.rollback,
     around: switches.around,
-    describe: (one) => describe(one, switches.isWorker(one) && !options.endJobs),
+    describe: (one) => describe(state(one), options),
   };
   return { ...found, plan, macs, hosts, unusable, switches, change };
+}
+
+/** Pauses repair, stops a run that is under way, and takes the hosts back. */
+async function carryOut(
+  shown: Work,
+  stopsRun: boolean,
+  options: RollbackOptions,
+): Promise<Attempt> {
+  const { selection } = shown;
+  const { rollback } = shown.plan;
+  // Stopping a run ends with new probes anyway.
+  const latest = stopsRun ? undefined : await probesAfterQuestion(selection, shown.probes, options);
+  const lacksPause = selection.settings.repair !== null && !(await pauseForRollback(selection));
+  return interruptibly(INTERRUPT_NOTICE, async (signal) => {
+    const work = stopsRun && rollback ? await afterRun(shown, rollback, options, signal) : shown;
+    const report = await makeChange(selection, latest ?? work.probes, work.change, options, signal);
+    return { work, withoutMacs: { ...report, ...(lacksPause && { lacksPause }) } };
+  });
+}
+
+function notesOn(
+  { selection, plan, unusable }: Work,
+  report: OperationReport,
+  { json }: RollbackOptions,
+): string[] {
+  const isUnfinished = report.hosts.some(
+    (one) => !["done", "unchanged"].includes(one.outcome) && !one.isArmed,
+  );
+  const explainsFor = plan.rollback && report.confirmed && isUnfinished && !json;
+  return [...unseenSwitches(selection, plan, unusable), ...(explainsFor ? [ABOUT_FOR] : [])];
 }
 
 /** Stops the run that is under way, and plans the approved rollback again for what that run has left. */
@@ -171,11 +223,12 @@ function sortHosts({ selection, probes, isNamed, stillSwitching = [] }: Found) {
   return { macs, reached, unusable: [...others, ...held] };
 }
 
-function describe({ facts }: Reached, canWait: boolean): string {
+function describe({ facts, isWorker }: HostState, { endJobs }: RollbackOptions): string {
   const move = moveOf(facts);
   const obstacles = (facts.obstacles ?? []).map(
     ({ text, isCertain }) => `${isCertain ? "will" : "may"} fail: ${text}`,
   );
-  const later = canWait && trainingOf(facts).length > 0 ? ", by itself after its job" : "";
+  const waitsForJob = isWorker && !endJobs && trainingOf(facts).length > 0;
+  const later = waitsForJob ? ", by itself after its job" : "";
   return move ? [describeMove(move) + later, ...obstacles].join("; ") : "";
 }

@@ -1,19 +1,13 @@
 /**
  * Keeps workers from beginning jobs on the code that a rollback withdraws. Before the restarts, it tells the voters,
  * cancels pending switches, and drains workers. Afterwards it gives busy workers a pending switch back.
- * Example: w1 trains on B, which is withdrawn. It claims nothing new, and returns to A by itself after its job.
+ * hostStates.ts decides what each host is told.
  * Rules: docs/operate/releases.md#rollback
  */
 
-import {
-  awaitRun,
-  PENDING_HOURS,
-  type PendingRequest,
-} from "../../components/features/busy/request";
+import { awaitRun, type PendingRequest } from "../../components/features/busy/request";
 import { type Connector } from "../../components/host/connector";
-import { awaitsRun, isStillPending, targetOf } from "../../components/host/facts/pending";
 import { sshConnector } from "../../components/host/sshConnector";
-import { hostList } from "../../components/shared/hostList";
 import {
   type HostSelection,
   partition,
@@ -24,14 +18,12 @@ import {
 import { type RestartPlan, restartRequest } from "../shared/restarts/restart";
 import { type HostResult, resultOf, tell } from "../shared/restarts/results";
 import { type ReleaseMove } from "../shared/restarts/rollbackPlan";
-import {
-  keepsSwitch,
-  nameOf,
-  type RollbackPlan,
-  type RollbackStep,
-} from "../shared/restarts/rollbackSteps";
+import { type RollbackPlan } from "../shared/restarts/rollbackSteps";
+import { afterRestarts, beforeRestarts, type HostState, stateOf } from "./hostStates";
+import { describeRun, DRAINED, switchOf, worksOn } from "./switchTexts";
 
-const DRAINED = `for at most ${PENDING_HOURS} hours`;
+const UNTIL_RUN = `until a run, it claims nothing new, ${DRAINED}`;
+const AFTER_JOB = `it claims nothing new, and goes back by itself after its job, ${DRAINED}`;
 
 export class RollbackSwitches {
   /** @param surveyed has the probes of all hosts, also of those that are not chosen */
@@ -41,63 +33,23 @@ export class RollbackSwitches {
     private readonly surveyed: Probes,
   ) {}
 
-  /** Returns whether the host can be drained, and can go back by itself. */
-  isWorker({ host, facts }: Reached): boolean {
-    const { voters, coordinator } = this.selection.plan;
-    const isFree = ![...voters.declared, coordinator].includes(host.name) && !host.byInstaller;
-    return isFree && facts.tracksJobs === true;
-  }
-
-  /** Returns whether the rollback ends what the host waits for. A drain on withdrawn code stays. */
-  private losesSwitch(one: Reached): boolean {
-    const { pendingSwitch } = one.facts;
-    if (
-      !isStillPending(pendingSwitch) ||
-      ["leave", "refuse"].includes(this.stepOf(one)?.kind ?? "")
-    )
-      return false;
-    return awaitsRun(pendingSwitch)
-      ? !this.staysDrained(one)
-      : !keepsSwitch(one.facts, this.plan.rollback);
-  }
-
-  /** Returns whether the host may begin no job while it has its present release. */
-  private staysDrained(one: Reached): boolean {
-    return this.isWorker(one) && this.plan.deploys.runsWithdrawnCode(one.host.name);
-  }
-
-  private stepOf({ host }: Reached): RollbackStep | undefined {
-    return this.plan.steps.get(host.name);
-  }
-
-  /** Returns the plan's row for a host whose daemon is not restarted. */
-  rowOf(one: Reached, step: Exclude<RollbackStep, { kind: "return" }>): HostResult {
-    const host = one.host.name;
-    if (step.kind === "run") return { host, outcome: "planned", detail: this.describeRun(one) };
-    if (this.losesSwitch(one))
-      return { host, outcome: "planned", detail: `only cancels ${switchOf(one)}${worksOn(step)}` };
-    const isKept = step.kind === "stay" && keepsSwitch(one.facts, this.plan.rollback);
-    const detail = step.why + (isKept ? `; it keeps ${switchOf(one)}` : worksOn(step));
-    if (step.kind === "refuse") return { host, outcome: "failed", detail, cause: "no-way-back" };
-    return { host, outcome: "unchanged", detail };
-  }
-
   /** Records the rollback and drains the workers, runs the restarts, and then gives the remaining workers a way back. */
   readonly around: NonNullable<RestartPlan["around"]> = async (probes, restart, signal) => {
     const connector = sshConnector(this.selection.settings.probeParallel);
     try {
       await this.record(connector);
       const hosts = this.hostsIn(probes);
-      const begun = await Promise.all(hosts.map((one) => this.begin(one, connector)));
-      const early = begun.flatMap((result) => result ?? []);
-      const lost = early.flatMap(({ host, outcome }) => (outcome === "failed" ? host : []));
-      const results = new Map([...early, ...(await restart(lost))].map((one) => [one.host, one]));
-      const ended = hosts.map(async (one) => {
-        const result = results.get(one.host.name);
-        return result ? [await this.end(one, result, connector, signal.aborted)] : [];
+      const begun = await Promise.all(hosts.map((state) => this.begin(state, connector)));
+      const early = begun.filter((result) => result !== undefined);
+      const failed = early.filter(({ outcome }) => outcome === "failed").map(({ host }) => host);
+      const restarted = await restart(failed);
+      // The result of a host's restart replaces that of its cancelled switch.
+      const results = new Map([...early, ...restarted].map((result) => [result.host, result]));
+      const ended = [...results.values()].map(async (result) => {
+        const state = hosts.find(({ host }) => host.name === result.host);
+        return state ? this.end(state, result, connector, signal.aborted) : result;
       });
-      for (const result of (await Promise.all(ended)).flat()) results.set(result.host, result);
-      return [...results.values()];
+      return await Promise.all(ended);
     } finally {
       await connector.close();
     }
@@ -107,9 +59,11 @@ export class RollbackSwitches {
    * Returns the rollback's hosts as the latest probe has them: a colleague's run may have left further switches during
    * the question.
    */
-  private hostsIn(probes: Probes): Reached[] {
+  private hostsIn(probes: Probes): HostState[] {
     const { reached } = partition(this.selection.chosen, probes);
-    return reached.filter(({ host }) => this.plan.steps.has(host.name));
+    return reached
+      .filter(({ host }) => this.plan.steps.has(host.name))
+      .map((one) => stateOf(one, this.selection.plan, this.plan));
   }
 
   /**
@@ -133,25 +87,20 @@ export class RollbackSwitches {
     return (await Promise.all(sent)).every(Boolean);
   }
 
-  private leaves(one: Reached): boolean {
-    return ["return", "run"].includes(this.stepOf(one)?.kind ?? "");
-  }
-
-  /** Cancels a switch that is no longer wanted, and drains a worker that is going to leave its release. */
-  private async begin(one: Reached, connector: Connector): Promise<HostResult | undefined> {
-    const [{ rollback: deploy }, step] = [this.plan, this.stepOf(one)];
-    const cancelled = this.losesSwitch(one) ? await this.cancel(one, connector) : undefined;
+  /**
+   * Cancels a switch that is no longer wanted, and drains a worker that is going to leave its release.
+   * @returns undefined if there is nothing to report of the host so far
+   */
+  private async begin(state: HostState, connector: Connector): Promise<HostResult | undefined> {
+    const cancelled = state.losesSwitch ? await this.cancel(state, connector) : undefined;
     if (cancelled?.outcome === "failed") return cancelled;
-    const isDrained = step?.kind === "return" ? this.isWorker(one) : this.staysDrained(one);
-    if (this.leaves(one) && isDrained) await send(one, { action: "hold", deploy }, connector);
-    // The leader vetoes a switch that is older than its rollback. This one leads to the target, so it gets the rollback's
-    // record.
-    else if (deploy && keepsSwitch(one.facts, deploy))
-      await send(one, { action: "release", deploy }, connector);
-    if (cancelled && !this.leaves(one) && isDrained)
-      return this.keepDrained(one, cancelled, connector);
-    if (step?.kind !== "run") return cancelled;
-    return { host: one.host.name, outcome: "held", detail: this.describeRun(one) };
+    const deploy = this.plan.rollback;
+    const before = beforeRestarts(state, this.plan);
+    if (before === "hold") await send(state, { action: "hold", deploy }, connector);
+    if (before === "renew-switch") await send(state, { action: "release", deploy }, connector);
+    if (before === "await-run" && cancelled) return this.keepDrained(state, cancelled, connector);
+    if (state.step.kind !== "run") return cancelled;
+    return { host: state.host.name, outcome: "held", detail: describeRun(state, this.plan) };
   }
 
   /** Keeps jobs away from a worker on withdrawn code whose switch has just been cancelled. */
@@ -160,20 +109,17 @@ export class RollbackSwitches {
     cancelled: HostResult,
     connector: Connector,
   ): Promise<HostResult> {
-    const armed = await send(one, this.wayBack(one, undefined), connector);
+    const armed = await send(one, this.awaitRun(one), connector);
     return armed.outcome === "done"
-      ? {
-          ...cancelled,
-          detail: `${cancelled.detail}; until a run, it claims nothing new, ${DRAINED}`,
-        }
+      ? { ...cancelled, detail: `${cancelled.detail}; ${UNTIL_RUN}` }
       : { ...armed, detail: `${cancelled.detail}; it could not be drained: ${armed.detail}` };
   }
 
-  private async cancel(one: Reached, connector: Connector): Promise<HostResult> {
+  private async cancel(one: HostState, connector: Connector): Promise<HostResult> {
     const { host, facts } = one;
     const request = { action: "cancel", deploy: this.plan.rollback };
     const result = await runAgent(host, facts, "pending", request, connector);
-    const done = `${switchOf(one)} is cancelled${worksOn(this.stepOf(one))}`;
+    const done = `${switchOf(one)} is cancelled${worksOn(one.step)}`;
     const ended = resultOf(host.name, result, done);
     if (result.kind === "lost" || ended.outcome !== "done")
       return { ...ended, detail: `${switchOf(one)} could not be cancelled: ${ended.detail}` };
@@ -195,73 +141,58 @@ export class RollbackSwitches {
     release: string | null,
     connector: Connector,
   ): Promise<boolean> {
-    const [{ name }, { deploys }] = [one.host, this.plan];
     const commit = one.facts.pendingSwitch?.commit ?? null;
-    if (!deploys.on(name).isWithdrawnCode(commit)) return false;
-    const waiting = awaitRun(name, deploys, this.selection.shardPlan);
-    const armed = await send(one, { ...waiting, release, withdrawn: { commit } }, connector);
-    return armed.outcome === "done";
+    if (!this.plan.deploys.on(one.host.name).isWithdrawnCode(commit)) return false;
+    const request = { ...this.awaitRun(one), release, withdrawn: { commit } };
+    return (await send(one, request, connector)).outcome === "done";
   }
 
-  /**
-   * Leaves a worker that has not gone back with what it waits for: its way back if only a job is in the way, or else a
-   * run. After Ctrl-C, no host is to switch by itself.
-   */
+  /** Tells a worker that has not gone back what it waits for, and adds that to its result. */
   private async end(
-    one: Reached,
+    state: HostState,
     result: HostResult,
     connector: Connector,
     isInterrupted: boolean,
   ): Promise<HostResult> {
-    const step = this.stepOf(one);
-    if (!this.leaves(one) || !this.isWorker(one) || result.outcome === "done") return result;
-    const isReady = step?.kind === "return" && result.outcome === "deferred" && !isInterrupted;
-    const needsRun = step?.kind === "return" && result.outcome === "failed" && !!this.plan.rollback;
-    const ended = { ...result, ...(needsRun && !isInterrupted && { needsRun }) };
-    if (!isReady && !this.staysDrained(one)) {
-      await send(one, { action: "release" }, connector);
+    const after = afterRestarts(state, result.outcome, isInterrupted);
+    if (after.kind === "nothing") return result;
+    const hasFailedToReturn = state.step.kind === "return" && result.outcome === "failed";
+    const needsRun = hasFailedToReturn && !!this.plan.rollback && !isInterrupted;
+    const ended = { ...result, ...(needsRun && { needsRun }) };
+    if (after.kind === "work-on") {
+      await send(state, { action: "release" }, connector);
       return ended;
     }
-    const armed = await send(one, this.wayBack(one, isReady ? step.move : undefined), connector);
+
+    const request =
+      after.kind === "await-run" ? this.awaitRun(state) : this.returnAfterJob(state, after.move);
+    const armed = await send(state, request, connector);
     if (armed.outcome !== "done") {
       const detail = `${result.detail}; it could not be drained, and works on with its release: ${armed.detail}`;
       return { ...ended, outcome: "failed", detail };
     }
-    if (step?.kind === "run") return ended;
-    const goesBack = `it claims nothing new, and goes back by itself after its job, ${DRAINED}`;
-    return isReady
-      ? { ...ended, detail: [result.detail, goesBack].filter(Boolean).join("; "), isArmed: true }
-      : { ...ended, detail: `${result.detail}; until a run, it claims nothing new, ${DRAINED}` };
+    if (after.kind === "return-after-job")
+      return {
+        ...ended,
+        detail: [result.detail, AFTER_JOB].filter(Boolean).join("; "),
+        isArmed: true,
+      };
+    // The result of a host that needs a run already says that it is drained.
+    return state.step.kind === "run"
+      ? ended
+      : { ...ended, detail: `${result.detail}; ${UNTIL_RUN}` };
   }
 
-  /** @param move is undefined if the host has to wait for a run */
-  private wayBack({ host }: Reached, move: ReleaseMove | undefined): PendingRequest {
-    const { selection, plan } = this;
-    const waiting = awaitRun(host.name, plan.deploys, selection.shardPlan);
-    if (!move) return waiting;
-    const spec = { ...restartRequest(selection, host, plan.rollback), keepsClaims: true };
-    return { ...waiting, spec, returnsTo: move.to.release, commit: move.to.commit };
+  private awaitRun({ host }: Reached): ReturnType<typeof awaitRun> {
+    return awaitRun(host.name, this.plan.deploys, this.selection.shardPlan);
   }
 
-  private describeRun(one: Reached): string {
-    const [{ rollback, deploys }, { name }] = [this.plan, one.host];
-    const to = rollback?.to ?? { id: "", commit: null };
-    const lacks = deploys.on(name).isSameCode(deploys.releaseOn(name).commit, to.commit)
-      ? "it lacks the earlier settings"
-      : `it has no release of ${nameOf(to)} to return to`;
-    const meanwhile = this.staysDrained(one) ? `claims nothing new, ${DRAINED}` : "works on";
-    return `${lacks}, and needs a run; until then it ${meanwhile}`;
+  private returnAfterJob(one: Reached, { to }: ReleaseMove): PendingRequest {
+    const restart = restartRequest(this.selection, one.host, this.plan.rollback);
+    const spec = { ...restart, keepsClaims: true };
+    return { ...this.awaitRun(one), spec, returnsTo: to.release, commit: to.commit };
   }
 }
-
-function switchOf({ facts: { pendingSwitch, release } }: Reached): string {
-  if (!pendingSwitch) return "its pending switch";
-  const keepsCommit = pendingSwitch.commit !== null && pendingSwitch.commit === release.goodCommit;
-  return `its pending switch to ${keepsCommit ? "other settings" : targetOf(pendingSwitch)}`;
-}
-
-const worksOn = (step: RollbackStep | undefined): string =>
-  step?.kind === "stay" && step.isBehind ? "; it works on with an older release until a run" : "";
 
 async function send(
   { host, facts }: Reached,
@@ -269,29 +200,4 @@ async function send(
   connector: Connector,
 ): Promise<HostResult> {
   return resultOf(host.name, await runAgent(host, facts, "pending", request, connector), "");
-}
-
-/** Names the workers that the rollback leaves with a switch to what it takes back, or may leave with one. */
-export function unseenSwitches(
-  { settings, plan }: HostSelection,
-  { deploys, steps }: RollbackPlan,
-  unusable: readonly HostResult[],
-): string[] {
-  const answering = [...deploys.hostReports.hosts];
-  if (settings.busyWorkers !== "drain" && !answering.some(([, one]) => one.tracksJobs)) return [];
-  const silent = unusable.flatMap(({ host, outcome }) =>
-    outcome === "unreachable" && !plan.voters.declared.includes(host) ? host : [],
-  );
-  const outside = answering.flatMap(([name, { pendingSwitch }]) => {
-    const awaited = { id: pendingSwitch?.deploy ?? "", commit: pendingSwitch?.commit ?? null };
-    const awaitsIt = isStillPending(pendingSwitch) && deploys.on(name).isWithdrawn(awaited);
-    return awaitsIt && !steps.has(name) ? name : [];
-  });
-  const say = (names: readonly string[], why: string): string[] =>
-    names.length === 0
-      ? []
-      : [
-          `A switch may still be pending on ${hostList(names, 12)}, ${why}. Such a worker may take the withdrawn release after its job; the next run takes it back.`,
-        ];
-  return [...say(silent, "which could not be reached"), ...say(outside, "outside the limit")];
 }

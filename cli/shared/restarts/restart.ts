@@ -32,7 +32,6 @@ import {
   runAgent,
 } from "./hostSelection";
 import { type RestartOptions } from "./options";
-import { pauseForRollback } from "./repairPause";
 import {
   hasEnded,
   type HostResult,
@@ -51,10 +50,6 @@ export interface RestartPlan {
   readonly others: readonly HostResult[];
   /** The hosts record this rollback of the whole fleet. */
   readonly deploy?: Deploy;
-  /** Waits for what has to happen before any restart, and returns the change as it has to be made then. */
-  readonly revise?: (
-    signal: AbortSignal,
-  ) => Promise<{ readonly probes: Probes; readonly change: RestartPlan }>;
   /** Does further work before and after the restarts, and returns the results of all hosts that it has changed. */
   readonly around?: (
     probes: Probes,
@@ -93,47 +88,70 @@ export function surveyWithVoters(
 export async function applyChange(
   selection: HostSelection,
   surveyed: Probes,
-  shown: RestartPlan,
+  change: RestartPlan,
   options: RestartOptions,
 ): Promise<OperationReport> {
-  const plan = [...planOf(selection, surveyed, shown, options), ...shown.others];
+  const unconfirmed = await askForChange(selection, surveyed, change, options);
+  if (unconfirmed) return unconfirmed;
+  const probes = await probesAfterQuestion(selection, surveyed, options);
+  return interruptibly(INTERRUPT_NOTICE, (signal) =>
+    makeChange(selection, probes, change, options, signal),
+  );
+}
+
+/** Shows the plan, and asks. Returns undefined if the change is to be made, and otherwise the command's report. */
+export async function askForChange(
+  selection: HostSelection,
+  surveyed: Probes,
+  change: RestartPlan,
+  options: RestartOptions,
+): Promise<OperationReport | undefined> {
+  const plan = [...planOf(selection, surveyed, change, options), ...change.others];
   const voters = selection.plan.voters.declared;
   const unconfirmed = { confirmed: false, interrupted: false, hosts: plan, advice: [], voters };
   // Without anything to do, the ending has the only table.
-  if (
-    hasEnded(unconfirmed, options) ||
-    !(await approve(WORDS[shown.phase].verb, plan, options, voters))
-  )
-    return unconfirmed;
-  // The question may have been open for long, and a voter that was down may be up again.
-  const latest = options.yes || shown.revise ? surveyed : await surveyWithVoters(selection);
-  const pauses = shown.phase === "rollback" && selection.settings.repair !== null;
-  const lacksPause = pauses && !(await pauseForRollback(selection));
-  return interruptibly(INTERRUPT_NOTICE, async (signal) => {
-    const { probes, change } = (await shown.revise?.(signal)) ?? { probes: latest, change: shown };
-    const restart = (except: readonly string[]): Promise<HostResult[]> => {
-      const hosts = change.hosts.filter(({ host }) => !except.includes(host.name));
-      return restartAll(selection, probes, { ...change, hosts }, options, signal);
-    };
-    const first = await (change.around?.(probes, restart, signal) ?? restart([]));
-    const restartOne = (name: string) =>
-      restart(change.hosts.flatMap(({ host }) => (host.name === name ? [] : host.name)));
-    const results = options.waitForJobs
-      ? await restartAfterJobs(selection, change.hosts, first, restartOne, signal)
-      : first;
-    const others = change.others.filter(({ host }) => !results.some((one) => one.host === host));
-    const isDeferred = results.some(({ outcome, isArmed }) => outcome === "deferred" && !isArmed);
-    return {
-      confirmed: true,
-      interrupted: signal.aborted,
-      hosts: [...results, ...others],
-      voters,
-      ...(lacksPause && { lacksPause }),
-      advice: isDeferred
-        ? ["--wait-for-jobs waits for a host's training to finish; --end-jobs ends it instead."]
-        : [],
-    };
-  });
+  if (hasEnded(unconfirmed, options)) return unconfirmed;
+  return (await approve(WORDS[change.phase].verb, plan, options, voters)) ? undefined : unconfirmed;
+}
+
+/** Probes again, because the question may have been open for long, and a voter that was down may be up again. */
+export async function probesAfterQuestion(
+  selection: HostSelection,
+  surveyed: Probes,
+  { yes }: RestartOptions,
+): Promise<Probes> {
+  return yes ? surveyed : surveyWithVoters(selection);
+}
+
+/** Restarts the hosts of an approved change in waves. */
+export async function makeChange(
+  selection: HostSelection,
+  probes: Probes,
+  change: RestartPlan,
+  options: RestartOptions,
+  signal: AbortSignal,
+): Promise<OperationReport> {
+  const restart = (except: readonly string[]): Promise<HostResult[]> => {
+    const hosts = change.hosts.filter(({ host }) => !except.includes(host.name));
+    return restartAll(selection, probes, { ...change, hosts }, options, signal);
+  };
+  const first = await (change.around?.(probes, restart, signal) ?? restart([]));
+  const restartOne = (name: string) =>
+    restart(change.hosts.flatMap(({ host }) => (host.name === name ? [] : host.name)));
+  const results = options.waitForJobs
+    ? await restartAfterJobs(selection, change.hosts, first, restartOne, signal)
+    : first;
+  const others = change.others.filter(({ host }) => !results.some((one) => one.host === host));
+  const isDeferred = results.some(({ outcome, isArmed }) => outcome === "deferred" && !isArmed);
+  return {
+    confirmed: true,
+    interrupted: signal.aborted,
+    hosts: [...results, ...others],
+    voters: selection.plan.voters.declared,
+    advice: isDeferred
+      ? ["--wait-for-jobs waits for a host's training to finish; --end-jobs ends it instead."]
+      : [],
+  };
 }
 
 /** Lists the hosts in the order of their turns, with what is going to happen to them. */
