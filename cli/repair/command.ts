@@ -27,7 +27,7 @@ export function repairCommand(): Command {
         "json",
       ]),
     )
-    .option("--json", "print JSON (docs/reference/repair.md#json)")
+    .option("--json", "print JSON (docs/operate/repair.md#json)")
     .addOption(stackOption())
     .addHelpText(
       "after",

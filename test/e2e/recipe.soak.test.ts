@@ -1,4 +1,4 @@
-/** The commands of docs/start/recipe.md, with the installed package and the real CLI. */
+/** One run sets up tailnet, tunnels and alerts, with the installed package and the real CLI. */
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,7 +7,6 @@ import { until } from "../../lab/fleet/until";
 import { onLab } from "../onLab";
 import { installPackage } from "../package/installed";
 import { type Summary } from "./meshLab";
-import { linesOf } from "./reader";
 import { type Receiver } from "./receiver";
 import { TailnetLab } from "./tailnetLab";
 import { HUBS, Tutorial } from "./tutorial";
@@ -15,10 +14,27 @@ import { HUBS, Tutorial } from "./tutorial";
 const MINUTES = 60_000;
 jest.setTimeout(30 * MINUTES);
 
-onLab("the recipe", () => {
+const INIT = [
+  "pulumi login s3://BUCKET",
+  "npx fleet init --from ~/.ssh/config --hosts 'hub-*' --repository https://HOST/RingRift.git",
+];
+const DEPLOY = [
+  "npx fleet secrets --create-stack",
+  "pulumi config set --path p2p:cloudflare.accountId ACCOUNT_ID",
+  "pulumi config set --path p2p:cloudflare.zone example.com",
+  "pulumi config set --secret cloudflare:apiToken",
+  "pulumi config set --secret tailscale:apiKey",
+  "pulumi config set --secret p2p:slackWebhook",
+  "pulumi config set --secret p2p:watchdogUrl",
+  "npx fleet pin tailscale cloudflared prometheus alertmanager",
+  "npx fleet secrets",
+  "npx fleet trust --all",
+  "npx fleet up",
+];
+
+onLab("a fleet with every setting made before its first run", () => {
   const installation = mkdtempSync(join(tmpdir(), "installed-"));
   const tutorial = new Tutorial(HUBS, true);
-  const lines = linesOf("docs/start/recipe.md", "# ");
   let receiver: Receiver;
   let printed: string;
 
@@ -28,11 +44,10 @@ onLab("the recipe", () => {
     const { reader } = tutorial;
     receiver = await tutorial.useMonitors();
 
-    const afterInit = lines.findIndex((line) => line.includes("fleet init")) + 1;
-    await reader.paste(...lines.slice(0, afterInit));
+    await reader.paste(...INIT);
     tutorial.useTailnet();
     tutorial.useCloudflare();
-    printed = await reader.paste(...lines.slice(afterInit));
+    printed = await reader.paste(...DEPLOY);
   });
   afterAll(async () => {
     (receiver as Receiver | undefined)?.stop();
@@ -42,7 +57,6 @@ onLab("the recipe", () => {
 
   it("gives a green fleet with one up, and leaves nothing for a second", async () => {
     const { fleet, reader } = tutorial;
-    expect(lines.filter((line) => /\b(up|deploy)\b/.test(line))).toEqual(["npx fleet up"]);
     expect(printed.match(/^Fleet: \w+/gm)?.at(-1)).toBe("Fleet: green");
     expect(await fleet.leadership(HUBS)).toEqual({ leaders: ["hub-1"], granted: true });
     await reader.paste("npx fleet preview --expect-no-changes");
