@@ -52,16 +52,12 @@ export function identityStatus(
 }
 
 function stragglersOf(seen: SeenForwarders): Straggler[] {
-  const found = new Map<string, string>();
-  for (const [host, facts] of seen)
-    for (const peer of facts?.paths?.identity?.plain ?? [])
-      // A host that is ready now may have used the old protocol until a moment ago.
-      if (isReady(seen.get(peer)) === undefined) found.set(peer, `seen without TLS by ${host}`);
-  for (const [host, facts] of seen)
-    if (isReady(facts) === false)
-      found.set(host, facts?.paths?.identity?.problem ?? "it has no certificate");
-  return [...found]
-    .map(([node, why]) => ({ node, why }))
+  return [...seen]
+    .filter(([, facts]) => isReady(facts) === false)
+    .map(([node, facts]) => ({
+      node,
+      why: facts?.paths?.identity?.problem ?? "it has no certificate",
+    }))
     .sort((a, b) => (a.node < b.node ? -1 : 1));
 }
 

@@ -1,7 +1,7 @@
 /** Describes what a forwarder reports about its identity. */
 
 import * as z from "zod";
-import { count, list, nodeNames, text } from "../../shared/untrusted";
+import { count, list, text } from "../../shared/untrusted";
 
 export const identityFact = z.object({
   mode: text(16),
@@ -11,8 +11,6 @@ export const identityFact = z.object({
   fingerprint: text(64).nullable().default(null),
   /** The serial of the list of nodes that the forwarder uses. */
   serial: count.nullable().default(null),
-  /** Peers with which a forwarder of 0.13.0 has used the shared secret lately. */
-  plain: nodeNames.default([]),
   /** Requests that it refused because of the sender's role. */
   refusals: list(
     z.object({ node: text(128), role: text(16), method: text(16), path: text(200), count }),

@@ -43,7 +43,7 @@ export function reporting(identity: Partial<IdentityFact> | null = {}) {
       lendsToken: true,
       relays: {},
       error: null,
-      ...(identity && { identity: { ...usual, plain: [], refusals: [], ...identity } }),
+      ...(identity && { identity: { ...usual, refusals: [], ...identity } }),
     },
   } as never;
 }

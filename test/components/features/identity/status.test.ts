@@ -16,14 +16,13 @@ it("says in one line that all is well", () => {
 it("names stragglers, old lists and refusals", () => {
   const refusal = { node: "w3", role: "worker", method: "POST", path: "/new\nroute", count: 3 };
   const status = statusOf({
-    h1: reporting({ serial: 9, plain: ["w3", "vast-9"], refusals: [refusal] }),
+    h1: reporting({ serial: 9, refusals: [refusal] }),
     w1: reporting(null),
     w2: reporting({ serial: 9, ready: false, problem: "no TLS 1.3" }),
     w3: reporting({ serial: 8 }),
   });
   expect(describeIdentity(status!)).toEqual([
     "certificates are optional",
-    "vast-9 uses no certificate: seen without TLS by h1",
     "w1 uses no certificate: it has no certificate",
     "w2 uses no certificate: no TLS 1.3",
     "the list of nodes is out of date on w3",

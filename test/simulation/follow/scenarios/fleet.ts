@@ -28,7 +28,6 @@ const refusingMatches = inPaths({
     problem: null,
     fingerprint: null,
     serial: 1,
-    plain: [],
     refusals: [
       { node: "w1", role: "worker", method: "POST", path: "/tournament/match", count: 25 },
     ],
