@@ -108,6 +108,28 @@ describe("imports", () => {
     expect(findCircle(imports)).toBeUndefined();
   });
 
+  it("keeps the order of the agent's folders that its README lists, with at most 30 files in each", () => {
+    const page = readFileSync(join(ROOT, "payload/agent/README.md"), "utf8");
+    const folders = [...page.matchAll(/^\| `(\w+)\/`/gm)].map(([, folder = ""]) => folder);
+    const fromTop = ["boot", "resident", "main", ...folders, "state", "journal", "paths"];
+    const paths = listPythonFiles("payload/agent").filter((path) => path !== "__init__.py");
+    const layerOf = (path: string) => path.replace(/[/.].*/, "");
+    const layers = Map.groupBy(paths, layerOf);
+    expect([...layers.keys()].sort()).toEqual(fromTop.toSorted());
+    expect([...layers].filter(([, files]) => files.length > 30)).toEqual([]);
+
+    const imports = paths.flatMap((path) =>
+      importedNames(readSource(`payload/agent/${path}`))
+        .filter((name) => name.startsWith("agent."))
+        .map((name) => ({ path, layer: layerOf(name.slice("agent.".length)) })),
+    );
+    expect(imports).toContainEqual({ path: "switch/switching.py", layer: "canary" });
+    const upward = imports.filter(
+      ({ path, layer }) => fromTop.indexOf(layer) < fromTop.indexOf(layerOf(path)),
+    );
+    expect(upward).toEqual([]);
+  });
+
   it("has none from lab/ to cli/, which imports the lab", () => {
     const ofLab = [...projectImports()].flatMap(([file, all]) =>
       file.startsWith("lab/") ? all : [],

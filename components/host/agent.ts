@@ -33,7 +33,7 @@ export function packAgent(): PackedAgent {
 }
 
 function withVersion(path: string, source: string): string {
-  if (path !== "agent/written_by.py") return source;
+  if (path !== "agent/machine/written_by.py") return source;
   return source.replace(/^(OWN\b.* = ).*$/m, `$1${JSON.stringify(THIS_VERSION)}`);
 }
 

@@ -39,7 +39,7 @@ export const VENV_PYTHON = `${BASE}/venv/bin/python`;
  * This folder is first on the PATH of a daemon with a forwarder. Its `tailscale` always fails, so that the daemon does
  * not use the tailnet.
  */
-// payload/agent/python/guards.py knows a node with a forwarder by this folder.
+// payload/agent/guards/guards.py knows a node with a forwarder by this folder.
 export const NO_TAILSCALE = `${BASE}/no-tailscale`;
 
 /** Both the tool and its support service have this name. */

@@ -1,7 +1,7 @@
 /** Defines the names of the team's services. */
 
 /**
- * A name has this prefix on a host, so that it never collides with a support service; payload/agent/services/service_record.py has the
+ * A name has this prefix on a host, so that it never collides with a support service; payload/agent/paths.py has the
  * same.
  */
 const PREFIX = "team-";

@@ -1,14 +1,15 @@
 """Runs one phase: JSON on stdin, one line of JSON on stdout. Exits 0 whenever it could print that line."""
 import json, os, sys
-from agent import journal, state, written_by
+from agent import journal, state
 from agent.facts import facts
+from agent.firewall import firewall
+from agent.guards import guards
+from agent.jobs import drain, running_jobs
 from agent.journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
-from agent.network import firewall
-from agent.phases import drain, stage
-from agent.python import guards
-from agent.release import built_on, running_jobs
+from agent.machine import machine, written_by
 from agent.services import deadman, undo
-from agent.system import contents, files, machine
+from agent.system import contents, files, stage
+from agent.upkeep import built_on
 
 # A failure stays the last run while these phases follow it, because they do not mend it.
 LATER_PHASES = {"prepare": ("secrets", "join", "disarm"), "join": ("activate", "disarm")}
@@ -47,7 +48,7 @@ def with_redacted_records(found: dict) -> dict:
     records = [] if last.pop("isRedacted", False) else [last]
     for one in (*records, found.get("pendingSwitch") or {}, *(found.get("history") or [])):
         if one.get("error"):
-            from agent.logs import redaction
+            from agent.system import redaction
             one["error"] = redaction.redact(one["error"])
     if journal.secrets:
         # A changed requirement is named with its address.
@@ -97,7 +98,7 @@ def perform(doing, request, modules, packed):
         if request is None:
             return
     from agent.phases import activate, join, prepare, rollback, secrets_files
-    from agent.release import switching
+    from agent.switch import switching
     # Phases that first undo a switch that was interrupted.
     AFTER_RECOVERY = {"prepare": prepare.prepare, "activate": activate.activate, "rollback": rollback.rollback, "restart": rollback.restart}
     if doing.phase == "recover":
@@ -146,7 +147,7 @@ def record(doing: Run) -> None:
 
 def leave(run: Run, spec: dict) -> None:
     from agent.phases import absent
-    from agent.release import switching
+    from agent.switch import switching
     absent.check_owner(run.node)
     if running_jobs.may_restart(run, spec, None):
         # The checkout stays, so it has to be whole.

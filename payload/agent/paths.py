@@ -35,6 +35,8 @@ SUPPORT = BASE + "/services"
 TAILNET_VOLUME = "/workspace/.ringrift-p2p"
 SERVICE = "ringrift-p2p-node"
 UNIT = "/etc/systemd/system/" + SERVICE + ".service"
+# The prefix keeps user-defined service names from colliding with p2p-fleet's own services.
+TEAM_PREFIX = "team-"
 # The first line of every text file of ours contains this.
 MARK = "Managed by p2p-fleet"
 START_SCRIPTS = ["/root/onstart.sh", "/post_start.sh"]

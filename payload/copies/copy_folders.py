@@ -13,7 +13,7 @@ from copies.copy_rules import parse_rules
 
 COLLECTED = "data/collected"
 # Backups go to this folder, which neither the daemon nor the training loop reads. Keep it in sync
-# with payload/agent/facts/copy_status.py and payload/drain/data_files.py.
+# with payload/agent/copies/copy_status.py and payload/drain/data_files.py.
 DISPLACED = "data/displaced"
 # A full disk refuses every file of every sync, so a folder's size is reused for this long.
 REUSE_SECONDS = 600

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import time
 
-from agent.facts import gpu
+from agent.machine import gpu
 
 # A driver may be installed or repaired later.
 RETRY_SECONDS = 300

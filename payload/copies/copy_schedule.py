@@ -19,7 +19,7 @@ import time
 import traceback
 from typing import Tuple
 
-from agent.facts import copy_status
+from agent.copies import copy_status
 from copies.copy_gpu import GpuDetector
 from copies.copy_host import Host
 from copies.copy_job import Failure, Job
@@ -55,7 +55,7 @@ def sources_of(
 
 
 def rule_status(rule: Rule, jobs: list[Job], idle: Failure | None, now: float) -> dict[str, object]:
-    """Sums up a rule's jobs for the status, which payload/agent/facts/copy_status.py reads."""
+    """Sums up a rule's jobs for the status, which payload/agent/copies/copy_status.py reads."""
     threshold = max(PERSISTS_SECONDS, PERSISTS_INTERVALS * rule.interval)
     missing = [one for job in jobs for one in job.missing().values()]
     behind = [(size, due) for size, due in missing if due <= now]

@@ -15,7 +15,7 @@ import time
 from typing import Iterator
 
 from agent.paths import SERVICE
-from agent.services import descent
+from agent.system import descent
 from copies import standby_restore
 from copies.copy_host import Host
 from copies.copy_rules import Standby, size_text

@@ -23,7 +23,7 @@ import threading
 import time
 from typing import Iterator
 
-from agent.facts.copy_records import ConfirmedSync
+from agent.copies.copy_records import ConfirmedSync
 from copies.copy_host import Host
 from copies.copy_receipts import stamp_of
 from copies.copy_rules import WHOLE_SOURCE, CopyError, SourceBusy, Standby

@@ -20,7 +20,7 @@ import shutil
 import time
 from typing import Iterable, NamedTuple
 
-from agent.facts.copy_records import Coverage
+from agent.copies.copy_records import Coverage
 from copies.copy_landing import is_database
 from copies.copy_receipts import Position, stamp_of
 from copies.standby_content import may_replace

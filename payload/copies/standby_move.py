@@ -15,7 +15,7 @@ import os
 import time
 from typing import Iterator, NamedTuple
 
-from agent.facts import standby_coverage
+from agent.copies import standby_coverage
 from copies.copy_host import Host
 from copies.copy_rules import CopyError, SourceBusy, Standby
 from copies.copy_source import Source
@@ -206,7 +206,7 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         if old and standby.lone_games:
             seconds = min(LONE_SECONDS, latest_end - time.monotonic())
             report["leftBehind"] = fetch_lone_games(host, standby.lone_games, old.source, seconds)
-        # payload/agent/release/restore_watch.py reads this report.
+        # payload/agent/copies/restore_watch.py reads this report.
         host.save("restore.json", {**report, "term": term, "at": time.time()})
         # Mark the live data with a higher term than the replica's, so that it is not restored again
         # after a reinstall, or in a new Pulumi stack, whose terms start again at 1.

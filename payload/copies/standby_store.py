@@ -17,7 +17,7 @@ import shutil
 import time
 from typing import Iterator, NamedTuple, cast
 
-from agent.facts.copy_records import StoreRecord
+from agent.copies.copy_records import StoreRecord
 from copies.copy_landing import is_database
 from copies.copy_receipts import stamp_of
 from copies.copy_rules import CopyError

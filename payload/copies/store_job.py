@@ -13,7 +13,7 @@ from __future__ import annotations
 import os
 from typing import Iterable
 
-from agent.facts.copy_records import Overdue
+from agent.copies.copy_records import Overdue
 from copies.copy_host import Host
 from copies.copy_job import Failure, Job
 from copies.copy_quota import counted_size

@@ -1,8 +1,8 @@
 """Drift that the host can detect by itself: what was changed by hand since the last run. A preview compares with the configuration."""
 import sys, time
 from agent import state
-from agent.network import firewall
-from agent.python import guards
+from agent.firewall import firewall
+from agent.guards import guards
 from agent.release import release
 from agent.services import support
 from agent.system import contents, files, tools

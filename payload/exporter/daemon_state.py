@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from agent.release import health
+from agent.daemon import health
 from exporter.trouble import kind_of
 
 # A daemon need not answer for this long after its start.

@@ -1,7 +1,8 @@
 """The daemon's state, by the same rules as `fleet status`: its service, its port, and its answer at /health."""
 import time
+from agent.daemon import health
 from agent.network import ports
-from agent.release import health, release as releases
+from agent.release import release as releases
 from agent.services import services
 from exporter import daemon_state
 from exporter.running import Running

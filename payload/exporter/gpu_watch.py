@@ -7,7 +7,7 @@ import threading
 import time
 from typing import Any
 
-from agent.facts import gpu
+from agent.machine import gpu
 
 INTERVAL = 60
 DEADLINE = 30

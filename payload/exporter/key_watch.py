@@ -9,7 +9,7 @@ import time
 from typing import TypedDict
 
 from agent.journal import Failed
-from agent.network import tailnet
+from agent.tailnet import tailnet
 
 OWN_KEY_LABELS = {"secret": "the host's key for the tailnet"}
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 from typing import Any
 
-from agent.facts import forwarder_status
-from agent.release import health
+from agent.daemon import health
+from agent.network import forwarder_status
 from exporter.daemon_watch import option, release
 
 # A peer counts as down after four missed heartbeats, although daemons list it as alive for minutes.

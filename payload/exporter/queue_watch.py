@@ -7,8 +7,8 @@ import threading
 import time
 from typing import Any
 
+from agent.daemon import health
 from agent.facts import job_queue
-from agent.release import health
 from exporter.daemon_watch import DaemonWatch
 from exporter.trouble import steady
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from agent.facts import copy_status
+from agent.copies import copy_status
 from agent.services import team_services
 from exporter.trouble import LONGEST, plain, steady
 

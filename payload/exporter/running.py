@@ -1,5 +1,5 @@
 """Whether a service runs, and how often it was started. Asks the service manager only if the known process has ended."""
-from agent.system.inspection import stat_of
+from agent.machine.inspection import stat_of
 
 
 class Running:

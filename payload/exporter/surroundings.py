@@ -1,9 +1,9 @@
 """What a daemon depends on: support services, and paths to the voters."""
-from agent.facts import forwarder_status
+from agent.network import forwarder_status
+from agent.paths import TEAM_PREFIX
 from agent.release import release
 from agent.services import support
 from agent.services.readiness import unready
-from agent.services.service_record import PREFIX
 from exporter.running import Running
 
 
@@ -14,7 +14,7 @@ class SupportWatch:
         self._known = {}
 
     def look(self):
-        names = [name for name in support.known() if name != "exporter" and not name.startswith(PREFIX)]
+        names = [name for name in support.known() if name != "exporter" and not name.startswith(TEAM_PREFIX)]
         self._known = {name: self._known.get(name) for name in names}
         return [("p2p_service_ready", {"service": name}, self._is_ready(name)) for name in names]
 

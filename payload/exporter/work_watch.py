@@ -7,10 +7,11 @@ import os
 import time
 from typing import Any
 
+from agent.daemon import health
 from agent.facts import newest, workload
+from agent.jobs import drain, running_jobs
 from agent.network import ports
-from agent.phases import drain
-from agent.release import daemon_env, health, running_jobs
+from agent.system import env_file
 from exporter.daemon_watch import DaemonWatch
 
 # The search for the newest output files reads at most this many directory entries.
@@ -65,7 +66,7 @@ class WorkWatch:
             return []
         if daemon["startedAt"] != self._started or not self._node_info:
             self._inspect(daemon)
-        environment = daemon_env.with_env_file(self._environment, daemon["folder"])
+        environment = env_file.with_env_file(self._environment, daemon["folder"])
         answers = {"health": daemon["health"], "self": self._node_info}
         jobs = running_jobs.with_evaluation()
         work = workload.describe(answers, environment, self._inventory_entry, jobs)

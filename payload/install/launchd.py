@@ -11,18 +11,22 @@ from typing import Any
 
 from node_folder import NodeFolder
 
-from agent import state, upgrade
+from agent import state
+from agent.copies import transfers
+from agent.daemon import doubled
+from agent.git import next_source
+from agent.guards import guards
 from agent.journal import Run
-from agent.network import transfers
 from agent.paths import BASE, BIN
 from agent.phases import prepare as linux
-from agent.phases import secrets_files
-from agent.python import guards, runtime_build, wheels
-from agent.release import built_on, switching, upkeep
+from agent.phases import secrets_files, upgrade
+from agent.python import runtime_build, wheels
 from agent.services import support
-from agent.source import doubled, next_source, source
+from agent.source import source
+from agent.switch import switching
 from agent.system import files, logins
 from agent.takeover import succession
+from agent.upkeep import built_on, upkeep
 
 
 def prepare(run: Run, folder: NodeFolder, programs: dict[str, str]) -> None:

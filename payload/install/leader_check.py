@@ -11,8 +11,8 @@ from typing import TypedDict
 
 from node_folder import InstallError
 
-from agent.facts import forwarder_status
-from agent.release import health
+from agent.daemon import health
+from agent.network import forwarder_status
 
 # components/fleet/work/ has the same limits.
 LEADER_SECONDS, RECENT_SECONDS, FAILURES_IN_A_ROW = 150, 45, 3

@@ -12,7 +12,7 @@ import json
 
 from node_folder import InstallError, NodeFolder
 
-from agent.facts.copy_status import COPIER_FOLDER
+from agent.copies.copy_status import COPIER_FOLDER
 from agent.paths import PYTHON
 from agent.release import leadership
 from agent.system import shell

@@ -17,15 +17,17 @@ import preflight
 from node_folder import NodeFolder, refuse
 
 from agent import state
+from agent.daemon import health
 from agent.facts import refusals
+from agent.git import git_command
+from agent.jobs import running_jobs
 from agent.journal import Failed
 from agent.network import ports
 from agent.paths import SECRET_ENV, STATE, VENV
 from agent.python import runtime
-from agent.release import health, running_jobs
 from agent.services.service_launchd import Launchd
 from agent.source import obstacles
-from agent.system import contents, inspection, shell
+from agent.system import contents, shell
 from agent.takeover import competitors, old_environment, old_loops, old_processes, succession
 
 PROGRAM_FOLDERS = "/opt/homebrew/bin:/usr/local/bin:/usr/bin"
@@ -176,7 +178,7 @@ def preview_notes(folder: NodeFolder) -> Iterator[str]:
     for path in replaced_files(folder):
         yield f"your {path} will be replaced, and kept in {STATE}/originals"
     wanted = folder.prepare["source"]
-    head = wanted and inspection.commit(wanted["path"], contents.ours(), wanted["owner"])
+    head = wanted and git_command.commit(wanted["path"], contents.ours(), wanted["owner"])
     if head and head["commit"] != wanted["commit"]:
         yield f"the checkout will move from {head['commit'][:12]} to {wanted['commit'][:12]}"
         found = obstacles.fact(wanted["path"], wanted["owner"], head["commit"], wanted["commit"])

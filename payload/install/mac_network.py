@@ -8,8 +8,8 @@ from typing import Iterator
 
 from node_folder import NodeFolder
 
+from agent.daemon import health
 from agent.network import ports
-from agent.release import health
 from agent.services.service_launchd import Launchd
 from agent.system import shell
 

@@ -11,8 +11,9 @@ import time
 from node_folder import NodeFolder
 
 from agent import state
+from agent.daemon import health
 from agent.facts import work
-from agent.release import health, leadership
+from agent.release import leadership
 from agent.system import files
 
 

@@ -12,10 +12,11 @@ from typing import Any, Iterator
 from node_folder import NodeFolder
 
 from agent import journal
+from agent.git import git, git_command, git_remote
 from agent.paths import PYTHON
 from agent.python import pip_config, pip_errors, pip_wheels, requirements, venv
-from agent.source import git, git_remote, obstacles
-from agent.system import as_user, contents, inspection, logins, shell
+from agent.source import obstacles
+from agent.system import as_user, contents, logins, shell
 
 
 def problems(folder: NodeFolder, python: str) -> list[str]:
@@ -33,7 +34,7 @@ def problems(folder: NodeFolder, python: str) -> list[str]:
 def source_problems(spec: dict[str, Any]) -> Iterator[str]:
     """Yields the reasons why the configured commit could not be fetched or checked out."""
     wanted = spec["source"]
-    head = wanted and inspection.commit(wanted["path"], contents.ours(), wanted["owner"])
+    head = wanted and git_command.commit(wanted["path"], contents.ours(), wanted["owner"])
     if not wanted or (head and head["commit"] == wanted["commit"]):
         # The checkout will not change, so its requirements file can be validated now.
         requirements.read(spec["python"].get("requirements"), spec["aiServicePath"])

@@ -26,12 +26,13 @@ import shell_texts
 from leader_check import LeaderCheck
 from node_folder import InstallError, NodeFolder, refuse
 
-from agent import journal, main, state, written_by
-from agent.facts import installation, stale_keys
+from agent import journal, main, state
+from agent.daemon import stale_keys
+from agent.facts import installation
+from agent.machine import machine, written_by
 from agent.paths import AGENT_LOG, BASE
 from agent.release import installed_folder, leadership
 from agent.services import services
-from agent.system import machine
 
 
 def print_notes(notes: Iterable[str]) -> None:

@@ -26,8 +26,8 @@ from typing import IO, Any
 from agent.facts import code_faults
 from agent.paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
 from agent.release import daemon_env
-from agent.services import job_score, service_record
-from agent.system import mounts
+from agent.services import service_record
+from agent.system import job_score, mounts
 from forwarder import atomic
 from forwarder.leader import fence, leader_start, start_hold, tenure
 from forwarder.transfers import fatal_words

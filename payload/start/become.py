@@ -82,7 +82,7 @@ def run(phase, command, text):
 def init(agent):
     """What runs this container, by the agent's own word."""
     sys.path.insert(0, "/opt/ringrift-p2p/agent/" + agent)
-    from agent.system import inspection
+    from agent.machine import inspection
 
     wait_for_image()
     return inspection.init()
@@ -90,7 +90,7 @@ def init(agent):
 
 def wait_for_image() -> None:
     """Waits while the image is about to start a supervisord. A later run would otherwise move the daemon to that one."""
-    from agent.system import inspection
+    from agent.machine import inspection
 
     for second in range(IMAGE_BOOT_SECONDS):
         is_booting = any(word.startswith(IMAGE_BOOT) for _, argv in inspection.processes() for word in argv[:2])

@@ -10,8 +10,8 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "payload"))
 
+from agent.guards import guards
 from agent.paths import OBSERVER
-from agent.python import guards
 
 # The program has 40 threads that wait, and its loop either waits or is stalled all the time.
 PROGRAM = """\

@@ -121,7 +121,7 @@ for name in sys.argv[1:]:
     expect(loaded).toContain("agent.facts.facts");
     const slow = [
       "agent.phases.prepare",
-      "agent.release.switching",
+      "agent.switch.switching",
       "glob",
       "shutil",
       "subprocess",
@@ -136,8 +136,8 @@ from importlib.machinery import SourceFileLoader as Loader
 asked, read = set(), Loader.get_source
 Loader.get_source = lambda self, name: asked.add(name.split(".")[-1] + ".py") or read(self, name)
 import agent.main, agent.phases.prepare, agent.phases.activate
-from agent.phases.stage import READ_AS_TEXT
-from agent.python import guards
+from agent.guards import guards
+from agent.system.stage import READ_AS_TEXT
 for guard in guards.ALL: guard.source()
 print(len(asked) > 0, *asked.difference(READ_AS_TEXT))`;
     expect(python(["-Bc", script], PAYLOAD)).toEqual({ status: 0, stdout: "True\n", stderr: "" });

@@ -73,7 +73,7 @@ export const SHARED: Record<string, Record<string, unknown>> = {
   "agent.facts.archives": {
     STORAGE_PATHS: pathIn("machine/storage/feature.ts", /STORAGE_PATHS = `(.*)`/),
   },
-  "agent.facts.copy_status": {
+  "agent.copies.copy_status": {
     "NO_RULES.decode()": textIn("copies/part.ts", /NO_RULES = '(.*)\\n'/),
   },
   "agent.facts.programs": {
@@ -84,7 +84,7 @@ export const SHARED: Record<string, Record<string, unknown>> = {
       /folders=\$PATH:(.*):/,
     ),
   },
-  "agent.facts.standby_coverage": { NAMES: CATEGORY_NAMES },
+  "agent.copies.standby_coverage": { NAMES: CATEGORY_NAMES },
   "agent.journal": {
     MOST_STEPS: jsonIn("host/verdict.ts", /steps: list\(step, (\d+)/),
     MOST_NOTES: jsonIn("host/verdict.ts", /notes: list\(.*, (\d+)\)/),
@@ -92,6 +92,7 @@ export const SHARED: Record<string, Record<string, unknown>> = {
     ...results("without_logins", maskLogins, ADDRESSES),
   },
   "agent.paths": {
+    TEAM_PREFIX: jsonIn("host/serviceNames.ts", /PREFIX = (.*);/),
     BASE: names.BASE,
     LOG_DIR: names.LOG_DIR,
     PYTHON: names.VENV_PYTHON,
@@ -104,7 +105,7 @@ export const SHARED: Record<string, Record<string, unknown>> = {
     [`MARK in ${JSON.stringify(names.MANAGED)}`]: true,
   },
   "agent.phases.activate": { COMMAND_SECONDS: jsonIn("host/shell.ts", /COMMAND_SECONDS = (.*);/) },
-  "agent.python.guards": {
+  "agent.guards.guards": {
     KILL_GUARD_SWITCH: pathIn("killGuard.ts", /plain\(`(.*)`/),
     NO_TAILSCALE: names.NO_TAILSCALE,
   },
@@ -125,7 +126,6 @@ export const SHARED: Record<string, Record<string, unknown>> = {
     SERVICES: jsonIn("host/renderService.ts", /PROTECTED = (.*);/),
     "UNIT_LINE.strip()": jsonIn("host/renderService.ts", /PROTECTION = (.*);/),
   },
-  "agent.services.service_record": { PREFIX: jsonIn("host/serviceNames.ts", /PREFIX = (.*);/) },
   "agent.services.support": {
     TAILSCALED_PORT: jsonIn("host/renderService.ts", /TAILSCALED_PORT = (.*);/),
   },
@@ -133,7 +133,7 @@ export const SHARED: Record<string, Record<string, unknown>> = {
     [`SECONDS * 1000 > ${textIn("disarm.ts", /TIMEOUT_MS = (.*);/)}`]: true,
   },
   "agent.system.git_token": results("(lambda line: bool(refusal_in(line)))", isRefusal, GIT_ERRORS),
-  "agent.system.host_keys": {
+  "agent.machine.host_keys": {
     EXPOSED: textIn("host/notes/volume.ts", /text: `(.*)`/).replace(/\$\{.*\}/, "%s"),
   },
   "agent.system.logins": {
@@ -186,7 +186,7 @@ export const SHARED_TEXTS: Record<string, string> = {
     "warnings.ts",
     /NO_START_SCRIPT\b[^;]*"not started at boot: (there .*)"/,
   ),
-  "agent.release.switch_steps": textIn("host/render.ts", /aiServicePath\.replace\(\/\\(.*)\$\//),
+  "agent.switch.switch_steps": textIn("host/render.ts", /aiServicePath\.replace\(\/\\(.*)\$\//),
   "agent.system.packages": textIn("host/installPython.ts", /-o (Dir::Etc::sourceparts=-)/),
   "start.become": textIn("rentals/startScript.ts", /VAST_BOOT = [^]*?^boot=(.*)/m),
 };
@@ -195,6 +195,6 @@ export const SHARED_TEXTS: Record<string, string> = {
 export const COMPARED_ELSEWHERE: Record<string, string> = {
   "agent.release.settings": "test/components/host/carried.test.ts",
   "agent.release.release": "test/components/host/restart.test.ts",
-  "agent.source.daemon_code": "test/components/host/daemonCode.test.ts",
+  "agent.git.daemon_code": "test/components/host/daemonCode.test.ts",
   "exporter.daemon_state": "test/components/fleet/report/verdicts.test.ts",
 };

@@ -19,7 +19,7 @@ import { type StandbyRules } from "./standbyRules";
 /** The copier is installed beside the forwarder, which starts it and shares its list of nodes. */
 export const COPIER = `${BASE}/paths/copier.py`;
 export const RULES = `${BASE}/paths/copies.json`;
-/** payload/agent/facts/copy_status.py compares the file with this exact text. */
+/** payload/agent/copies/copy_status.py compares the file with this exact text. */
 const NO_RULES = '{"rules": []}\n';
 const GROUPS = ["leader", "workers", "trainers"];
 

@@ -85,7 +85,7 @@ export function describeCopy({ source, ageSeconds, error, isFirst }: StandbyCopy
   return error === null ? state : `${state}: ${error}`;
 }
 
-/** payload/agent/facts/standby_coverage.py has the same names. */
+/** payload/agent/copies/standby_coverage.py has the same names. */
 export const CATEGORY_NAMES: Readonly<Record<CategoryCoverage["kind"], string>> = {
   ratings: "ratings",
   models: "models",

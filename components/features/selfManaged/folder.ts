@@ -33,7 +33,7 @@ export function renderFolder(
   // Without the agent and the installer: as on a managed host, a newer one alone changes nothing.
   // A new agent alone needs no installation, but a new guard does.
   const guard = ["data", "kill"].map((name) =>
-    readSource(`payload/agent/python/${name}_guard_hook.py`),
+    readSource(`payload/agent/guards/${name}_guard_hook.py`),
   );
   // Neither does a new name of the stack.
   const installed = { prepare: { ...prepare, stack: undefined }, secrets, guard };

@@ -1,4 +1,4 @@
-/** Tells whether two commits are the same code for the daemon, like payload/agent/source/daemon_code.py. Pure. */
+/** Tells whether two commits are the same code for the daemon, like payload/agent/git/daemon_code.py. Pure. */
 
 import { sha256 } from "../digest";
 import { type Facts } from "./index";

@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { count, list, text } from "../../shared/untrusted";
 
-/** Describes what payload/agent/facts/gpu.py reports. It is absent if the probe did not ask. */
+/** Describes what payload/agent/machine/gpu.py reports. It is absent if the probe did not ask. */
 export const gpuFact = z
   .object({
     expected: count,

@@ -1,4 +1,4 @@
-/** Describes the job processes that a probe finds on a host (payload/agent/release/running_jobs.py). */
+/** Describes the job processes that a probe finds on a host (payload/agent/jobs/running_jobs.py). */
 
 import * as z from "zod";
 import { describeAge } from "../../shared/age";

@@ -1,4 +1,4 @@
-/** Describes what payload/agent/network/transfers.py and copy_status.py report. */
+/** Describes what payload/agent/copies/transfers.py and copy_status.py report. */
 
 import * as z from "zod";
 import { count, list, text } from "../../shared/untrusted";

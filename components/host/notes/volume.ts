@@ -1,7 +1,7 @@
 import { type Facts } from "../facts";
 import { type Note } from "./note";
 
-/** Warns of a volume that ignores file modes. `prepare` has the same text, in payload/agent/system/host_keys.py. */
+/** Warns of a volume that ignores file modes. `prepare` has the same text, in payload/agent/machine/host_keys.py. */
 export function volumeWarnings({ hostKeys }: Pick<Facts, "hostKeys">): Note[] {
   if (!hostKeys?.exposed) return [];
   return [

@@ -10,10 +10,10 @@ import threading
 from typing import IO
 
 from agent.journal import Failed, say
-from agent.logs import redaction
+from agent.machine import inspection
 from agent.release import daemon_env
 from agent.release.content import Release
-from agent.system import causes, inspection, shell
+from agent.system import causes, redaction, shell
 
 TAIL_BYTES = 1 << 16
 LOGGED_CHARACTERS = 4000

@@ -9,10 +9,10 @@ import time
 
 from agent.canary.excuses import Sample
 from agent.canary.request import Leader
-from agent.facts import forwarder_status
+from agent.daemon import health
+from agent.jobs import running_jobs
 from agent.macos import IS_MAC
-from agent.network import builtin_peers, ports
-from agent.release import health, running_jobs
+from agent.network import builtin_peers, forwarder_status, ports
 from agent.system import files
 
 # The daemon asks for no work at or above this GPU load, or this CPU load if it has no GPU.

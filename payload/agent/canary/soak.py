@@ -6,10 +6,10 @@ import time
 from typing import Any, Callable
 
 from agent.canary.request import Request
+from agent.daemon import health
 from agent.journal import Failed
-from agent.release import health
+from agent.machine import inspection
 from agent.services import services
-from agent.system import inspection
 
 SAMPLE_SECONDS = 2
 

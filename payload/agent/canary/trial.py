@@ -26,9 +26,10 @@ from agent.canary.excuses import CLAIMS, FOLLOWING, Excuses, Sample
 from agent.canary.following import Following
 from agent.canary.observer import Observer, ask_leader
 from agent.canary.request import Request
-from agent.facts import forwarder_status, stale_keys
+from agent.daemon import stale_keys
 from agent.journal import Failed, Run
 from agent.logs import new_errors
+from agent.network import forwarder_status
 from agent.release.content import Release
 from agent.services import services
 

@@ -1,1 +1,1 @@
-"""Smoke-tests new start scripts and service definitions before they replace the working ones."""
+"""Smoke-tests new start scripts, programs and guards before they replace the working ones."""

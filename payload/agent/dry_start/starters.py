@@ -8,8 +8,9 @@ from __future__ import annotations
 import json
 
 from agent.dry_start.trial import PASSED, Refused, Trial, daemon_user
+from agent.machine import inspection
 from agent.paths import CURRENT, LOG_DIR, PYTHON, SECRET_ENV, SUPERVISOR, SWITCH
-from agent.system import files, inspection
+from agent.system import files
 
 LAUNCHER = CURRENT + "/run"
 DUMMY_DAEMON = f"""\

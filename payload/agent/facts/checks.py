@@ -10,8 +10,7 @@ import os
 import socket
 import time
 
-from agent.facts import forwarder_status
-from agent.network import http_get
+from agent.network import forwarder_status, http_get
 from agent.paths import BASE
 from agent.system import files
 
@@ -92,7 +91,7 @@ def scrape_of(target: dict[str, Any] | None) -> tuple[str, str]:
         return "untried", ""
     if target["health"] == "up":
         return "works", ""
-    from agent.logs import redaction
+    from agent.system import redaction
 
     return "fails", redaction.redact(target["lastError"]).rpartition(": ")[2][:200]
 

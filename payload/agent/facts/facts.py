@@ -3,22 +3,28 @@ Everything that a probe reports. It runs from memory, only reads, and leaves no 
 probe, so modules of the standard library that only changes need are imported where they are used.
 """
 import os, sys, time
-from agent import state, written_by
-from agent.facts import checks, code_faults, cpu_quota, forwarder_status, gpu, hangs, installation, installed, listed_nodes, observed, programs, stale_keys, storage, unmanaged, work, workload
+from agent import state
+from agent.copies import transfers
+from agent.daemon import doubled, health, stale_keys
+from agent.facts import checks, code_faults, cpu_quota, hangs, installation, installed, listed_nodes, observed, programs, storage, unmanaged, work, workload
+from agent.firewall import firewall
+from agent.git import git_command, git_damage
+from agent.guards import guards
+from agent.jobs import claims, drain, ended_jobs, pending_record as pending_switch, running_jobs
 from agent.journal import now
+from agent.machine import gpu, host_keys, inspection, machine, written_by
 from agent.macos import IS_MAC
-from agent.network import firewall, ports, proxy_services, tailnet, transfers
+from agent.network import forwarder_status, ports
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
-from agent.pending import record as pending_switch
-from agent.phases import drain, stage
-from agent.python import guards, root_python, runtime, venv
-from agent.release import built_on, claims, ended_jobs, health, history, prepared, provider_access, release, running_jobs, upkeep, versions
-from agent.services import handover, linger, program_text, service_systemd, services, support, team_services
+from agent.python import root_python, runtime, venv
+from agent.release import history, prepared, provider_access, release, versions
+from agent.services import handover, linger, program_text, proxy_services, service_systemd, services, support, team_services
 from agent.services.service_own import OPEN
-from agent.source import doubled, git_damage
-from agent.system import contents, files, host_keys, inspection, machine, needrestart, tools
+from agent.system import contents, files, needrestart, stage, tools
 from agent.system.packages import which
+from agent.tailnet import tailnet
 from agent.takeover import competitors, holdings, old_environment, old_loops, old_processes, succession
+from agent.upkeep import built_on, upkeep
 
 # One file for each table of iptables' `recent` match, with which `ufw limit` counts connections.
 RECENT_TABLES = "/proc/net/xt_recent"
@@ -231,12 +237,12 @@ def collect(request, modules, packed):
     guarded(facts, "lacksPortGuard", lambda: bool(guards.port_guard.unguarded_venvs()))
     guarded(facts, "lacksObserver", lambda: bool(guards.observer.unguarded_venvs()))
     guarded(facts, "lacksRootVenv", lambda: "python" in request and root_python.is_missing(request["python"]))
-    guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"], contents.ours(), request["user"]))
+    guarded(facts, "source", lambda: git_command.commit(request["source"] or request["aiServicePath"], contents.ours(), request["user"]))
     if facts["source"] and "commit" in request and {facts["source"]["commit"], facts["release"].get("goodCommit")} - {None, request["commit"]}:
         from agent.source import obstacles
         guarded(facts, "obstacles", lambda: obstacles.fact(request["source"], request["user"], facts["source"]["commit"], request["commit"]))
         if "daemonPaths" in request:
-            from agent.source import daemon_code, git
+            from agent.git import daemon_code, git
             checkout = git.at(request["source"], request["user"])
             guarded(facts, "daemonCode", lambda: daemon_code.fact(checkout, facts["release"].get("goodCommit"), request["commit"], request["daemonPaths"], runtime.named_paths(request, checkout.path)))
     if facts["source"] and request.get("wayBack"):
@@ -246,7 +252,8 @@ def collect(request, modules, packed):
         guarded(facts, "codeFaults", lambda: code_faults.fact(request["aiServicePath"], request["faults"]))
     # Also on a host that is to leave.
     if request.get("tailnet") or state.load()["tailnet"]:
-        from agent.network import own_tailscaled, ssh_session
+        from agent.facts import ssh_session
+        from agent.tailnet import own_tailscaled
         guarded(facts, "tailnet", lambda: tailnet.fact(request["node"]))
         guarded(facts, "ownTailscaled", lambda: own_tailscaled.fact(facts["tailnet"], request.get("tailnetAddress")))
         guarded(facts, "sshSession", ssh_session.fact)

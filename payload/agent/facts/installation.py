@@ -9,8 +9,9 @@ import os
 import re
 
 from agent import state
+from agent.machine import machine
 from agent.release import release
-from agent.system import files, machine
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

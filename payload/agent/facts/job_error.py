@@ -30,7 +30,7 @@ def shorten(text: str) -> str:
     """Returns the cause, shortened further if JSON escapes (up to 12 bytes each) inflate it."""
     if not text:
         return text
-    from agent.logs import redaction
+    from agent.system import redaction
 
     exception = from_exception(text)
     cause = " ".join(redaction.redact(exception).split()) or redaction.redact(text)

@@ -14,9 +14,9 @@ import re
 import time
 from collections import Counter
 
+from agent.daemon import health
 from agent.facts import job_error
 from agent.network import http_get
-from agent.release import health
 
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False

@@ -8,11 +8,12 @@ from __future__ import annotations
 import os
 import pwd
 
+from agent.machine import inspection
 from agent.macos import IS_MAC
 from agent.paths import VENV
 from agent.python import runtime
 from agent.release import daemon_env, provider_access, release
-from agent.system import inspection, shell
+from agent.system import shell
 from agent.takeover import old_processes
 
 TYPE_CHECKING = False

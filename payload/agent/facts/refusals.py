@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import os
 
+from agent.firewall import firewall
+from agent.git import git
 from agent.journal import Failed, Held
-from agent.network import firewall
 from agent.paths import BASE, PYTHON
 from agent.python import runtime, venv
 from agent.system import files
@@ -54,11 +55,6 @@ def check_room(path: str) -> None:
         raise Failed(f"less than {NEEDED_BYTES >> 20} MiB are free in {path}; make room there")
 
 
-def check_new_checkout(path: str) -> None:
-    if os.path.isdir(path) and os.listdir(path) and not os.path.isdir(path + "/.git"):
-        raise Held(f"{path} is not empty and not a checkout; move it away, or remove p2p:source")
-
-
 def check_service(path: str) -> None:
     if not os.path.isdir(path):
         raise Failed(f"{path} does not exist; correct ringrift_path, or let p2p:source bring it")
@@ -92,7 +88,7 @@ def checks(request: Request, facts: Facts) -> Iterator[tuple[str, Callable[[], o
     has_changes = bool(facts.get("jobs", {}).get("changes"))
     yield "disk", lambda: check_room("/opt")
     if source and not os.path.lexists(source + "/.git"):
-        yield "source", lambda: check_new_checkout(source)
+        yield "source", lambda: git.check_new_checkout(source)
     # On a Mac, the installer chooses the interpreter unless the inventory names one.
     if not is_mac or spec["interpreter"].startswith("/"):
         yield "venv", lambda: check_python(spec, service, has_changes, is_mac)

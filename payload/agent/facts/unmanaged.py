@@ -1,9 +1,9 @@
 """Nodes that joined the mesh by themselves and are not in the inventory."""
 import json
 from agent.journal import Failed
-from agent.network import tailnet
 from agent.paths import BASE
 from agent.system import files
+from agent.tailnet import tailnet
 
 
 # The daemon calls a peer alive for minutes after its last heartbeat. One that has missed three has left.

@@ -5,16 +5,19 @@ from __future__ import annotations
 import os
 import time
 
+from agent.daemon import health
 from agent.facts import job_queue, newest
-from agent.release import daemon_env, health, release, running_jobs
-from agent.system import inspection
+from agent.jobs import running_jobs
+from agent.machine import inspection
+from agent.release import daemon_env, release
+from agent.system import env_file
 
 # Importing `typing` at run time would slow down every status query.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Sequence
 
-    from agent.release.running_jobs import Job
+    from agent.jobs.running_jobs import Job
 
 # Maps each resource limit of the daemon to (environment variable, default, maximum).
 LIMITS = {
@@ -72,7 +75,7 @@ def expected_jobs(
 
 
 def is_coordinator(environment: dict[str, str]) -> bool:
-    return daemon_env.FLAGS.get(environment.get(daemon_env.COORDINATOR_VARIABLE, "").lower(), False)
+    return daemon_env.FLAGS.get(environment.get(env_file.COORDINATOR_VARIABLE, "").lower(), False)
 
 
 def percent(value: object) -> float | None:
@@ -152,7 +155,7 @@ def fact(
 ) -> dict[str, Any]:
     """Returns the full workload report. `pids` are the processes on the daemon's port."""
     folder = request["aiServicePath"]
-    environment = daemon_env.with_env_file(process_environment(pids), folder)
+    environment = env_file.with_env_file(process_environment(pids), folder)
     found = describe(answers, environment, request["work"], running_jobs.with_evaluation())
     found["agesEstimated"] = False
     for kind in newest.KINDS:

@@ -9,10 +9,10 @@ import json
 from typing import TypedDict
 
 from agent.journal import say
-from agent.logs import output, python_errors, redaction
+from agent.logs import output, python_errors
 from agent.paths import STATE
 from agent.release import history, switch_journal
-from agent.system import causes, files
+from agent.system import causes, files, redaction
 
 FILE = STATE + "/log-errors.json"
 MAX_KNOWN = 500

@@ -1,1 +1,1 @@
-"""Manages ports, the firewall, the tailnet and proxies."""
+"""Finds listening ports and proxies, and asks local services over HTTP."""

@@ -1,8 +1,8 @@
 """Listening sockets and their processes, from the kernel's tables."""
 import os, socket, struct
+from agent.machine.inspection import argv_of, quiet_read
 from agent.macos import IS_MAC, process_table
 from agent.system.files import text_of
-from agent.system.inspection import argv_of, quiet_read
 
 
 def address_of(text):

@@ -14,7 +14,7 @@ import math
 from typing import TYPE_CHECKING, NamedTuple, TypedDict
 
 if TYPE_CHECKING:
-    from agent.pending.record import Pending
+    from agent.jobs.pending_record import Pending
 
 # A job that was claimed just before the drain, or has just ended, gets this long to show itself.
 QUIET_SECONDS = 8

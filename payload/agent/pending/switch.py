@@ -20,17 +20,18 @@ import time
 from typing import TYPE_CHECKING, Any, TypedDict, cast
 
 from agent import state
-from agent.facts import forwarder_status
+from agent.git import next_source
+from agent.jobs import claims, drain, running_jobs
+from agent.jobs import pending_record as record
 from agent.journal import Failed, Run
-from agent.network import http_get
-from agent.pending import decision, record
-from agent.phases import drain
-from agent.release import claims, deploys, prepared, release, running_jobs, verdicts, versions
-from agent.source import next_source
-from agent.system import files, inspection, machine, shell
+from agent.machine import inspection, machine
+from agent.network import forwarder_status, http_get
+from agent.pending import decision
+from agent.release import deploys, prepared, release, verdicts, versions
+from agent.system import files, shell
 
 if TYPE_CHECKING:
-    from agent.pending.record import Pending, Withdrawn
+    from agent.jobs.pending_record import Pending, Withdrawn
     from agent.release.deploys import Deploy
     from agent.release.verdicts import Verdict
 

@@ -1,13 +1,16 @@
 """Removes everything that we installed and restores what we replaced. Data and other people's files stay."""
 import os
 from agent import state
+from agent.daemon import doubled
 from agent.facts import installation
+from agent.firewall import firewall
 from agent.journal import Failed
-from agent.network import firewall, tailnet
+from agent.machine import host_keys, machine
 from agent.paths import BASE, LOG_DIR
 from agent.services import deadman, linger, program_text, services, support
-from agent.source import doubled, source
-from agent.system import contents, files, host_keys, machine, packages
+from agent.source import source
+from agent.system import contents, files, packages
+from agent.tailnet import tailnet
 from agent.takeover import succession, way_back
 
 

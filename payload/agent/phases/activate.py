@@ -1,16 +1,20 @@
 """Switches the release, restarts the daemon if anything that it was started from has changed, and waits for health."""
 import time
 from agent import state
-from agent.dry_start import programs, starters, units
+from agent.copies import restore_watch
+from agent.daemon import health
+from agent.dry_start import programs, starters
+from agent.git import daemon_code
+from agent.jobs import drain, running_jobs
 from agent.journal import Failed, Run
+from agent.machine import host_keys
 from agent.network import ports
 from agent.paths import VENV
-from agent.phases import drain
 from agent.python import local_packages, runtime, runtime_switch
-from agent.release import health, history, kept, release, restore_watch, running_jobs, switch_steps, switching, versions
-from agent.services import program_text, service_own, services, support, team_control, team_services
-from agent.source import daemon_code, obstacles
-from agent.system import host_keys
+from agent.release import history, kept, release, versions
+from agent.services import program_text, service_own, services, support, team_services, units
+from agent.source import obstacles
+from agent.switch import switch_steps, switching, team_control
 from agent.takeover import competitors, old_processes, succession, way_back
 
 # components/host/shell.ts has the same.

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import TypedDict
 
+from agent.git import daemon_code, git
 from agent.journal import Run
 from agent.network import proxy
-from agent.source import daemon_code, git, source
+from agent.source import source
 from agent.system import logins
 
 

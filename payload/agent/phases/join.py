@@ -2,8 +2,10 @@
 import os, shlex, time
 from agent import state
 from agent.journal import Failed, Held, Run, say
-from agent.network import proxy, proxy_services, tailnet
+from agent.network import proxy
+from agent.services import proxy_services
 from agent.system.shell import must, run
+from agent.tailnet import tailnet
 
 READY_SECONDS = 60
 CONTROL_SERVER = "https://controlplane.tailscale.com"
@@ -131,7 +133,7 @@ def other_settings(argv, output):
 
 def reason(output, code):
     """The most useful line of `tailscale up`'s output."""
-    from agent.logs import redaction
+    from agent.system import redaction
     lines = [line.strip() for line in redaction.redact(output).splitlines() if line.strip()]
     told = [line.replace("backend error: ", "") for line in lines if "backend error" in line or "invalid" in line or "limit" in line]
     if code == 124 or any("timeout" in line.lower() or "deadline" in line for line in lines[-1:]):

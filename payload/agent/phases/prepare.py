@@ -1,18 +1,25 @@
 """The `prepare` phase: everything that does not restart the daemon."""
 import os
-from agent import state, upgrade, written_by
+from agent import state
+from agent.copies import transfers
+from agent.daemon import doubled, stale_keys
 from agent.dry_start import programs
-from agent.facts import refusals, stale_keys
+from agent.facts import refusals
+from agent.firewall import firewall
+from agent.git import git_damage, next_source
 from agent.journal import Run
-from agent.network import firewall, proxy, proxy_services, tailnet, transfers
+from agent.machine import host_keys, machine, written_by
+from agent.network import proxy
 from agent.paths import BASE
-from agent.phases import secrets_files
+from agent.phases import secrets_files, upgrade
 from agent.python import requirements, root_python, runtime_build, venv, wheels
-from agent.release import built_on, prepared, upkeep
-from agent.services import linger, service_own, services, support
-from agent.source import doubled, git_damage, next_source, source
-from agent.system import contents, files, host_keys, logins, machine, needrestart, tools
+from agent.release import prepared
+from agent.services import linger, proxy_services, service_own, services, support
+from agent.source import source
+from agent.system import contents, files, logins, needrestart, tools
+from agent.tailnet import tailnet
 from agent.takeover import succession
+from agent.upkeep import built_on, upkeep
 from forwarder.transfers import data_marks
 
 

@@ -6,13 +6,14 @@ A `target` or `version` dict identifies a release by its `digest`, git `commit` 
 from __future__ import annotations
 
 from agent import state
+from agent.jobs import drain, pending_record, running_jobs
 from agent.journal import Failed, Run
 from agent.paths import VENV
-from agent.pending import record
-from agent.phases import activate, drain
+from agent.phases import activate
 from agent.python import runtime, runtime_switch
-from agent.release import deploys, release, running_jobs, switch_steps, switching, versions
-from agent.services import services, team_control
+from agent.release import deploys, release, versions
+from agent.services import services
+from agent.switch import switch_steps, switching, team_control
 from agent.system import files
 
 TYPE_CHECKING = False
@@ -50,7 +51,7 @@ def store_target(target: dict[str, Any]) -> None:
 
 def rollback(run: Run, request: dict[str, Any]) -> None:
     run.more["release"] = release.current() or ""
-    record.announce("rollback")
+    pending_record.announce("rollback")
     deploys.keep(request.get("deploy"))
     # The request may have waited for another switch, after which the previous release is another.
     if request.get("leaves") not in (None, state.load()["good"]):

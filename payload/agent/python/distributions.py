@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 
-from agent.system import inspection
+from agent.machine import inspection
 
 SUFFIXES = (".dist-info", ".egg-info")
 

@@ -8,9 +8,10 @@ from __future__ import annotations
 import os
 
 from agent import state
+from agent.machine import inspection
 from agent.paths import BASE
 from agent.release.launcher import ABOUT_MACHINE, SECRET_WORDS
-from agent.system import assignments, files, inspection
+from agent.system import assignments, files
 from agent.system.shell import PATH
 
 SYSTEM_PATH = PATH.split(":")

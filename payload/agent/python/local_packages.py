@@ -119,7 +119,7 @@ class LocalPackages:
         if not self.packages:
             return {}
         # The import is deferred, because most requirements name no file.
-        from agent.source import git, next_source
+        from agent.git import git, next_source
 
         repository = git.at(self.ai_service, self.user)
         result = {}

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 
-from agent.system import git_token
 from agent.system.shell import last_words
 
 # These errors of pip name a package. The most useful one comes first.
@@ -81,7 +80,7 @@ def error_of(lines: list[str]) -> str:
 
 def explain(output: str) -> str:
     """Returns pip's error, with the package that it was working on and the line that says why."""
-    from agent.logs import redaction
+    from agent.system import git_token, redaction
 
     lines = [line.strip() for line in redaction.redact(output).splitlines() if line.strip()]
     if refusal := git_token.explain("\n".join(lines), "replace that of the requirement"):

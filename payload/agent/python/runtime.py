@@ -12,6 +12,7 @@ import os
 
 from agent import state
 from agent.journal import Failed
+from agent.machine import inspection
 from agent.paths import CACHE, NEXT_SOURCE, NEXT_VENV, PREVIOUS_VENV, PYTHON, VENV, VENV_RECORD
 from agent.python import (
     distributions,
@@ -22,7 +23,7 @@ from agent.python import (
     venv_damage,
     work_packages,
 )
-from agent.system import contents, files, inspection
+from agent.system import contents, files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -9,12 +9,12 @@ import json
 import os
 
 from agent import state
-from agent.facts import gpu
 from agent.journal import Held
+from agent.machine import gpu, machine
 from agent.paths import NEXT_VENV, STATE, VENV
 from agent.python import cuda_links, distributions, runtime
 from agent.release import daemon_env, release
-from agent.system import files, machine, shell
+from agent.system import files, shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -116,7 +116,7 @@ class Torch:
         if MARK not in output:
             return f"its import ended with {code}: {shell.last_words(output)}"[:200]
         answer = json.loads(output.rpartition(MARK)[2].splitlines()[0])
-        from agent.logs import redaction
+        from agent.system import redaction
 
         return " ".join(redaction.redact(answer).split())[:200] if answer else None
 

@@ -1,9 +1,10 @@
 """Our own venv, which sees the packages of the plan's interpreter. Nothing is installed outside it."""
 import json, os, re, sys
 from agent import state
+from agent.guards import guards
 from agent.journal import Failed
 from agent.paths import BYTECODE, CACHE, PYTHON, VENV
-from agent.python import guards, imported, pip_config, pip_errors, pip_wheels
+from agent.python import imported, pip_config, pip_errors, pip_wheels
 from agent.system import as_user, files, logins, packages
 from agent.system.shell import account, last_words, run
 from forwarder import atomic
@@ -71,7 +72,7 @@ def check(python, modules, user, how="import", bytecode=""):
     code, output = run([python, "-Bc", IMPORT, how, bytecode] + list(modules), timeout=60, user=user, quiet=True)
     for line in reversed(output.splitlines()):
         if line.startswith("[{"):
-            from agent.logs import redaction
+            from agent.system import redaction
             lacking, *found = json.loads(line)
             return ({name: redaction.redact(error) for name, error in lacking.items()}, *found)
     return {name: "the interpreter ended with %d: %s" % (code, last_words(output)) for name in modules}, [], []

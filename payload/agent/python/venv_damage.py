@@ -10,8 +10,9 @@ import os
 
 from agent import state
 from agent.journal import warn
+from agent.machine import inspection
 from agent.paths import BASE
-from agent.system import files, inspection
+from agent.system import files
 from forwarder import atomic
 
 ASIDE = BASE + "/damaged"

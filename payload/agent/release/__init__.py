@@ -1,1 +1,1 @@
-"""Manages the daemon's releases: their content, the switch between them, and their health."""
+"""Stores the daemon's releases, their launcher, and the records of what has run here."""

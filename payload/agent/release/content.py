@@ -1,4 +1,4 @@
-"""Declares the types of a release.json's start settings. components/host/spec.ts has all keys."""
+"""Declares the types of a release.json's main settings. components/host/spec.ts has all keys."""
 
 from __future__ import annotations
 
@@ -11,8 +11,13 @@ class Launch(TypedDict):
     workingDirectory: str
 
 
+class File(TypedDict):
+    path: str
+
+
 class Release(TypedDict):
     user: str
     launch: Launch
+    files: list[File]
     # Maps the path of each secret file to a keyed hash of its content.
     secrets: dict[str, str]

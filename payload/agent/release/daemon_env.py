@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 
 from agent.paths import SECRET_ENV, VENV, VENV_RECORD
 
@@ -30,9 +29,7 @@ ABOUT_MACHINE = (
 )
 # Names with one of these words are dropped despite their prefix, such as NVIDIA_API_KEY.
 SECRET_WORDS = ("AUTH", "CREDENTIAL", "KEY", "PASS", "SECRET", "TOKEN")
-COORDINATOR_VARIABLE = "RINGRIFT_IS_COORDINATOR"
 FLAGS = {"1": True, "true": True, "yes": True, "0": False, "false": False, "no": False}
-ENV_FILE_BYTES = 1 << 16
 
 
 def image_variables() -> dict[str, str]:
@@ -42,24 +39,6 @@ def image_variables() -> dict[str, str]:
             return dict(json.load(stream)["environment"])
     except (KeyError, OSError, ValueError):
         return {}
-
-
-def with_env_file(environment: dict[str, str], folder: str) -> dict[str, str]:
-    """Adds `.env.local` as the daemon does: the first value counts, and nothing is overridden."""
-    try:
-        handle = os.open(folder + "/.env.local", os.O_RDONLY | os.O_NONBLOCK)
-        try:
-            text = os.read(handle, ENV_FILE_BYTES).decode("utf-8", "replace")
-        finally:
-            os.close(handle)
-    except OSError:
-        return environment
-    merged = dict(environment)
-    for line in text.splitlines():
-        name, separator, value = line.partition("=")
-        if separator and name.strip() != COORDINATOR_VARIABLE:
-            merged.setdefault(name.strip(), value.strip().strip('"').strip("'"))
-    return merged
 
 
 def secrets_of(release: dict[str, Any]) -> dict[str, str]:

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import json
 
-from agent import written_by
 from agent.journal import clipped_middle, now, say
+from agent.machine import written_by
 from agent.paths import STATE
 from agent.system import files
 

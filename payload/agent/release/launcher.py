@@ -2,8 +2,7 @@
 from agent.paths import BASE, PYTHON, SECRET_ENV, SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL, VENV, VENV_RECORD
 from agent.release import preferred_leader
 from agent.release.daemon_env import ABOUT_MACHINE, SECRET_WORDS
-from agent.services import descent, job_score
-from agent.system import causes, files, mounts
+from agent.system import causes, descent, files, job_score, mounts
 
 # Daemons from before 21 January 2026 refuse this flag, so it is only used if the checkout's sources contain it.
 NEWER_FLAG = "--ignore-supervisor"

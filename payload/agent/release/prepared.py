@@ -8,8 +8,8 @@ Rules: payload/agent/release/README.md
 from __future__ import annotations
 
 from agent import state
+from agent.git import next_source
 from agent.paths import NEXT_VENV, VENV_RECORD
-from agent.source import next_source
 from agent.system import files
 
 TYPE_CHECKING = False

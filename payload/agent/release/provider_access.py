@@ -11,8 +11,8 @@ from __future__ import annotations
 import os
 import re
 
+from agent.machine import inspection
 from agent.paths import BASE
-from agent.system import inspection
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -3,11 +3,11 @@ import json, os, stat
 from agent import state
 from agent.dry_start import starters
 from agent.journal import Failed
-from agent.paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES, SECRET_ENV
-from agent.python import venv
+from agent.machine import inspection
+from agent.paths import BASE, CURRENT, PYTHON, RELEASES, SECRET_ENV
 from agent.release import daemon_env, leadership
 from agent.release.launcher import NEWER_FLAG, TEXT, other_versions
-from agent.system import contents, files, inspection
+from agent.system import contents, files
 from forwarder import atomic
 
 # Each token has its own file, so that a rotation never changes a file that a running daemon may read.
@@ -233,14 +233,6 @@ def switch(digest):
     atomic.rename(aside, CURRENT)
     os.utime("%s/%s" % (RELEASES, digest))
     return before or "none", digest
-
-
-def put_files(release):
-    """Writes the release's files outside its directory."""
-    changed = [spec["path"] for spec in release["files"] if contents.put(spec)]
-    files.make_dirs(LOG_DIR)
-    venv.own_bytecode(release["user"])
-    return ("differed", ", ".join(changed)) if changed else None
 
 
 def prune(keep):

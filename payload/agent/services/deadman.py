@@ -1,9 +1,10 @@
 """Dead-man timer: undoes a change that may cut off the controller, unless the controller connects again in time."""
 import json, os, sys
 from agent.journal import Failed
+from agent.machine import inspection
+from agent.machine.inspection import quiet_read
 from agent.paths import STATE
-from agent.system import files, inspection
-from agent.system.inspection import quiet_read
+from agent.system import files
 from agent.system.shell import environment, must, run
 
 FOLDER = STATE + "/deadman"

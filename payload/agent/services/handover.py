@@ -8,9 +8,10 @@ from __future__ import annotations
 import os
 
 from agent import state
+from agent.machine import inspection
 from agent.services.service_own import Own
 from agent.services.service_supervisord import STOP_TIMEOUT, Supervisord
-from agent.system import files, inspection
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -9,7 +9,8 @@ from __future__ import annotations
 import os
 
 from agent import state
-from agent.system import files, inspection
+from agent.machine import inspection
+from agent.system import files
 from agent.system.shell import must, run
 
 FOLDER = "/var/lib/systemd/linger"

@@ -6,11 +6,10 @@ import os
 import time
 
 from agent.journal import Failed, clipped, warn
-from agent.services import image_supervisord
+from agent.machine import image_supervisord, inspection
 from agent.services.service_own import CONF, Own
 from agent.services.service_supervisord import Supervisord
 from agent.services.supervisord_logs import Logs
-from agent.system import inspection
 
 REOPEN_SECONDS = 10
 

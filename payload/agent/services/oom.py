@@ -5,8 +5,9 @@ host reachable. Raising a score needs no privilege; lowering one is not always a
 
 from __future__ import annotations
 
-from agent.services.job_score import ALL_USERS, CAP_SYS_RESOURCE
-from agent.system import files, inspection
+from agent.machine import inspection
+from agent.system import files
+from agent.system.job_score import ALL_USERS, CAP_SYS_RESOURCE
 
 PROTECTED = -900
 # Keep the protected services and UNIT_LINE in sync with components/host/renderService.ts.

@@ -58,6 +58,6 @@ def unready(ready, argv=(), user=None):
     code, output = run(ready["argv"], timeout=5, user=user, quiet=True)
     if code == 0:
         return None
-    from agent.logs import redaction
+    from agent.system import redaction
     words = " ".join(redaction.redact(output).split())[-200:]
     return "%s: exit %d%s" % (os.path.basename(ready["argv"][0]), code, ": " + words if words else "")

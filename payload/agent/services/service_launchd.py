@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import os
 
+from agent.machine import inspection
 from agent.macos import launchctl
 from agent.paths import DAEMON_LOG, LOG_DIR, SERVICE
-from agent.system import causes, files, inspection, shell
+from agent.system import causes, files, shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

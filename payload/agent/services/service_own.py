@@ -3,11 +3,12 @@ import os, time
 from agent.dry_start import starters
 from agent.dry_start.trial import Refused
 from agent.journal import Failed
+from agent.machine import inspection, start_scripts
 from agent.paths import LOG_DIR, PYTHON, SERVICE, START_SCRIPTS, SUPERVISOR, SWITCH, SWITCH_JOURNAL
 from agent.python import root_python
-from agent.services import start_scripts, supervisord_socket
+from agent.services import supervisord_socket
 from agent.services.service_supervisord import Supervisord, log_of
-from agent.system import contents, files, inspection
+from agent.system import contents, files
 from agent.system.shell import environment, must
 
 CONF = SUPERVISOR + "/supervisord.conf"

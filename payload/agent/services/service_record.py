@@ -13,8 +13,6 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# The prefix keeps user-defined service names from colliding with p2p-fleet's own services.
-PREFIX = "team-"
 # LOOP_EXITS exits within LOOP_SECONDS count as a crash loop.
 LOOP_EXITS, LOOP_SECONDS = 3, 600
 

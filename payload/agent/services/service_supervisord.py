@@ -1,9 +1,10 @@
 """The daemon or a support service as a program of the container's own supervisord."""
 import os, re, time
 from agent.journal import Failed, say
+from agent.machine import image_supervisord, inspection
 from agent.paths import DAEMON_LOG, LOG_DIR, SERVICE
-from agent.services import descent, image_supervisord, program_text, supervisord_logs, supervisord_socket
-from agent.system import causes, files, inspection
+from agent.services import program_text, supervisord_logs, supervisord_socket
+from agent.system import causes, descent, files
 from agent.system.shell import run
 
 STATES = {"RUNNING": "running", "STARTING": "starting", "BACKOFF": "restarting", "FATAL": "failed"}
@@ -29,7 +30,7 @@ def refusal(code: int, output: str) -> "str | None":
     errors = [line for line in others if "error" in line.lower() or line.endswith(("refused connection", "no such file"))]
     if not errors and (code == 0 or is_explained):
         return None
-    from agent.logs import redaction
+    from agent.system import redaction
     said = redaction.redact(" ".join(others)) or "exit %d" % code
     return re.sub(r"error: <class [^>]*>, |: file: \S+ line: \d+", "", said)[:600]
 
@@ -140,7 +141,7 @@ class Supervisord:
 
     def restarts(self, error: str) -> int:
         """Exits since the program was last stopped on purpose. Where supervisord keeps no log, how often the program's own has `error`."""
-        from agent.logs import redaction
+        from agent.system import redaction
         log = self.main_log()
         return len(exits(self.name, log)) if "spawned: " in log else redaction.redact(self.tail(200)).count(error)
 

@@ -1,11 +1,11 @@
 """The daemon or a support service as a systemd unit."""
 import os
 from agent.journal import say
+from agent.machine.inspection import stat_of
 from agent.network import ports
 from agent.paths import SERVICE
 from agent.services import unit_journal
 from agent.system import contents, files
-from agent.system.inspection import stat_of
 from agent.system.shell import must, run
 
 SHOW = "LoadState,ActiveState,SubState,Result,MainPID,NRestarts,UnitFileState,ExecMainPID,ExecMainStatus,NeedDaemonReload,DropInPaths"

@@ -1,12 +1,12 @@
 """Finds the service manager that runs our services."""
 import os, time
 from agent.journal import Failed
+from agent.machine import inspection
 from agent.paths import SERVICE
 from agent.services.service_launchd import Launchd
 from agent.services.service_own import Own
 from agent.services.service_supervisord import Supervisord
 from agent.services.service_systemd import Systemd
-from agent.system import inspection
 from agent.system.causes import last_error
 
 KINDS = {"systemd": Systemd, "supervisord": Supervisord, "own": Own, "launchd": Launchd}
@@ -48,7 +48,7 @@ def recent_fact(service: "Systemd | Supervisord") -> dict:
 
 def why_ended(service: "Systemd | Supervisord") -> "str | None":
     """Returns the cause of a service's last exit."""
-    from agent.logs import redaction
+    from agent.system import redaction
     output, ending = service.last_exit()
     return last_error(redaction.redact(output), ending)
 

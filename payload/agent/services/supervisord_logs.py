@@ -7,9 +7,8 @@ from __future__ import annotations
 
 import os
 
+from agent.machine import image_supervisord, inspection
 from agent.paths import LOG_DIR
-from agent.services import image_supervisord
-from agent.system import inspection
 
 PROGRAM_KINDS = ("program", "eventlistener", "fcgi-program")
 DELETED = " (deleted)"

@@ -1,12 +1,13 @@
 """Support services: they run beside the daemon, under the same manager, and start before it."""
 import json, os, re, time
 from agent import state
-from agent.dry_start import starters, trial, units
+from agent.dry_start import starters, trial
 from agent.journal import Failed
-from agent.paths import BIN, MARK, SUPPORT
-from agent.services import deadman, handover, oom, previous_code, service_record, services, undo
+from agent.machine import inspection
+from agent.paths import BIN, MARK, SUPPORT, TEAM_PREFIX
+from agent.services import deadman, handover, oom, previous_code, services, undo
 from agent.services.readiness import unready
-from agent.system import causes, contents, files, inspection
+from agent.system import causes, contents, files
 
 PREFIX = "ringrift-p2p-"
 # New code gets this many times its `readySeconds` before it is taken back, because the host may only be busy.
@@ -26,7 +27,7 @@ def known():
 
 def own() -> list:
     """Those that are not the team's."""
-    return [name for name in known() if not name.startswith(service_record.PREFIX)]
+    return [name for name in known() if not name.startswith(TEAM_PREFIX)]
 
 
 def load(name, part="service"):
@@ -132,6 +133,7 @@ def put_in_place(service, spec):
 
 def check(service, spec: dict) -> None:
     """Raises Refused if the service's `run` or its unit would be replaced by one that does not work."""
+    from agent.services import units
     path = folder_of(spec["name"]) + "/run"
     if files.text_of(path) not in ("", runner(spec)):
         starters.check_runner(path, runner(dict(spec, argv=trial.ECHO)), spec["user"])

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import time
 
+from agent.paths import TEAM_PREFIX
 from agent.release import release
 from agent.services import service_record, services, support
-from agent.services.service_record import PREFIX
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -25,14 +25,14 @@ def specs_of(digest: str | None) -> list[dict[str, Any]]:
 
 
 def installed() -> list[str]:
-    return [name for name in support.known() if name.startswith(PREFIX)]
+    return [name for name in support.known() if name.startswith(TEAM_PREFIX)]
 
 
 def last_error(record: dict[str, Any]) -> str | None:
     """Returns how the program last exited, with its last error or else its last line of output."""
     if "ending" not in record:
         return None
-    from agent.logs import redaction
+    from agent.system import redaction
 
     output = redaction.redact(record["output"])
     lines = output.strip().splitlines()
@@ -65,7 +65,7 @@ def condition_of(spec: dict[str, Any]) -> str:
 def conditions() -> dict[str, dict[str, Any]]:
     """Returns the status of each service of the current release, by its configured name."""
     return {
-        spec["name"][len(PREFIX) :]: status_of(spec, support.service_for(spec).fact())
+        spec["name"][len(TEAM_PREFIX) :]: status_of(spec, support.service_for(spec).fact())
         for spec in specs_of(release.current())
     }
 
@@ -76,7 +76,7 @@ def facts(manager: str, start_script: str | None) -> dict[str, dict[str, Any]]:
     found = support.facts(manager, start_script, [], installed())
     unwanted = {"readySeconds": 0, "program": {}}
     return {
-        name[len(PREFIX) :]: {
+        name[len(TEAM_PREFIX) :]: {
             **status_of(wanted.get(name, {**unwanted, "name": name}), found.get(name)),
             "wanted": name in wanted,
             "installed": found.get(name),

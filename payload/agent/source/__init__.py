@@ -1,1 +1,1 @@
-"""Manages the checkout of the daemon's repository."""
+"""Fetches the wanted commit, and finds what stands in the way of checking it out."""

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
+from agent.git import git
 from agent.release import history, versions
-from agent.source import git
 from agent.system import files
 
 # Matches the reflog entries of clones and fast-forward pulls, whose commits exist elsewhere.

@@ -9,9 +9,10 @@ import os
 import time
 
 from agent import state
+from agent.git import access, differences, git, next_source
 from agent.journal import Failed, Held
 from agent.release import release, versions
-from agent.source import access, differences, git, local_commits, next_source
+from agent.source import local_commits
 
 LOCK_SECONDS = 2
 DATA_SUFFIXES = (".db", ".db-wal", ".db-shm", ".sqlite", ".sqlite3", ".pth", ".pt", ".npz")

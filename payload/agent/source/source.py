@@ -1,11 +1,11 @@
 """Fetches the wanted commit; `activate` checks it out. Never overwrites local changes."""
 import os
 from agent import state
-from agent.facts import refusals
+from agent.git import access, checkout, differences, git, git_damage, git_remote, lfs, next_source
 from agent.journal import Failed, Held, say
 from agent.paths import CURRENT
 from agent.release import versions
-from agent.source import access, checkout, differences, git, git_damage, git_remote, lfs, local_commits, next_source, obstacles
+from agent.source import local_commits, obstacles
 from agent.system import files, packages
 from agent.takeover import succession
 
@@ -24,7 +24,7 @@ def converge(spec, mirror, has_requirements_file=False, note=say):
             obstacles.check(repository, have, wanted, good)
         return None
     if not have:
-        refusals.check_new_checkout(path)
+        git.check_new_checkout(path)
         files.make_dirs(path, spec["owner"])
         repository.init()
     obstacles.hold_for(access.of_git(repository) + access.of_room(repository, []))

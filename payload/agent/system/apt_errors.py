@@ -15,7 +15,7 @@ NO_SPACE = ("No space left on device", "enough free space")
 
 def lines_of(output: str) -> list[str]:
     """Splits the output into lines, and removes the credentials from URLs and other secrets."""
-    from agent.logs import redaction
+    from agent.system import redaction
 
     text = redaction.redact(re.sub(r"://[^/\s]*@", "://", output))
     return [line.strip() for line in text.splitlines()]
@@ -45,7 +45,7 @@ def failed_packages(output: str) -> list[str]:
 
 
 def dpkg_error(output: str) -> str:
-    from agent.logs import redaction
+    from agent.system import redaction
 
     found = re.search(r"(?m)^dpkg: (?:unrecoverable fatal )?error.*(?:\s*\n .*)?", output)
     return " ".join(redaction.redact(found.group()).split())[:300] if found else ""

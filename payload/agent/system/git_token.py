@@ -21,7 +21,7 @@ def refusal_in(output: str) -> str | None:
 
 def explain(output: str, remedy: str) -> str | None:
     """Describes a refused token. git's own words come last, because screens shorten long errors."""
-    from agent.logs import redaction
+    from agent.system import redaction
 
     refusal = redaction.redact(refusal_in(output) or "") or None
     return refusal and f"the git token has expired, was revoked or is wrong; {remedy} ({refusal})"

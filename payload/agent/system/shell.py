@@ -74,7 +74,7 @@ def must(argv, **options):
 
 def last_words(output):
     """The most useful line of the output: an error of pip, apt or nft, else another error, else the last line. systemctl ends with where to look."""
-    from agent.logs import redaction
+    from agent.system import redaction
     output = redaction.redact(output)
     lines = [line.strip() for line in output.splitlines() if line.strip()]
     told = [line for line in lines if line.startswith(("ERROR:", "E:", "fatal:", "error:")) or ": Error: " in line]

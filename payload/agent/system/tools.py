@@ -2,7 +2,7 @@
 import json, os, time
 from agent.journal import Failed, say
 from agent.paths import BIN, CACHE, TOOLS
-from agent.system import files, logins, unpacked
+from agent.system import files, logins
 from forwarder import atomic
 
 DOWNLOADS = CACHE + "/downloads"
@@ -142,6 +142,7 @@ def unpack(archive, member, target):
 
 def install(tool, get=None):
     """`get` stands in for `download`."""
+    from agent.system import unpacked
     import shutil
     name, version, source = tool["name"], tool["version"], source_of(tool)
     before, folder = linked(name), folder_of(name, version)

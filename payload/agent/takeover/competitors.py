@@ -1,10 +1,11 @@
 """Finds and reports old managers of the daemon. With takeover it disables them, and leaving restores them."""
 import errno, os
 from agent import state
+from agent.jobs import running_jobs
+from agent.machine import inspection
 from agent.network import ports
 from agent.paths import START_SCRIPTS
-from agent.release import running_jobs
-from agent.system import files, foreign_files, inspection
+from agent.system import files, foreign_files
 from agent.takeover import commands, dependents, old_jobs, old_lines, old_processes, old_programs, old_units
 
 CRONTABS = ["/etc/crontab", "/etc/cron.d/*", "/var/spool/cron/crontabs/*", "/var/spool/cron/*", "/usr/lib/cron/tabs/*"]

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import re
 
-from agent.source import git_command
+from agent.git import git_command
 from agent.system import files
 
 TYPE_CHECKING = False

@@ -9,10 +9,11 @@ import os
 import re
 
 from agent.journal import Failed
+from agent.machine import inspection
 from agent.macos import IS_MAC
 from agent.paths import PYTHON, VENV
 from agent.python import distributions, runtime, venv
-from agent.system import files, inspection, shell
+from agent.system import files, shell
 from agent.takeover import old_processes
 
 TYPE_CHECKING = False

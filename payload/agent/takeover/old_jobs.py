@@ -5,9 +5,10 @@ from __future__ import annotations
 import os
 import shlex
 
+from agent.machine import inspection
 from agent.macos import launchctl
 from agent.paths import MARK
-from agent.system import files, inspection, shell
+from agent.system import files, shell
 from agent.takeover import commands
 
 TYPE_CHECKING = False

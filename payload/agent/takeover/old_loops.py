@@ -10,11 +10,12 @@ import os
 import re
 import shlex
 
+from agent.jobs import running_jobs
 from agent.journal import Failed
+from agent.machine import inspection
 from agent.macos import IS_MAC
 from agent.network import ports
-from agent.release import running_jobs
-from agent.system import files, inspection, shell
+from agent.system import files, shell
 from agent.takeover import competitors, loop_jobs, old_jobs, old_lines, old_programs
 
 TYPE_CHECKING = False

@@ -6,15 +6,16 @@ import os
 import pwd
 import shlex
 
+from agent.jobs import running_jobs
 from agent.journal import say
+from agent.machine import inspection
+from agent.machine.inspection import link_of
 from agent.macos import IS_MAC
 from agent.network import ports
 from agent.paths import PYTHON
-from agent.release import running_jobs
 from agent.services import services
 from agent.services.service_launchd import Launchd
-from agent.system import files, inspection, shell
-from agent.system.inspection import link_of
+from agent.system import files, shell
 from agent.takeover import commands, shell_text
 
 TYPE_CHECKING = False

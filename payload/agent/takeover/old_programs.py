@@ -6,8 +6,8 @@ import os
 import re
 
 from agent.journal import Failed
+from agent.machine import image_supervisord
 from agent.paths import MARK
-from agent.services import image_supervisord
 from agent.services.service_supervisord import Supervisord
 from agent.system import files, foreign_files
 from agent.takeover import commands

@@ -5,8 +5,9 @@ from __future__ import annotations
 import os
 import re
 
+from agent.machine import inspection
 from agent.paths import MARK
-from agent.system import files, inspection
+from agent.system import files
 from agent.system.shell import run
 from agent.takeover import commands, dependents
 

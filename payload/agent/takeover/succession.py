@@ -14,9 +14,10 @@ from agent import state
 from agent.journal import Held
 from agent.paths import NEXT_VENV, PYTHON
 from agent.python import runtime_switch
-from agent.release import built_on, release
+from agent.release import release
 from agent.system import files, mounts
 from agent.takeover import old_processes, ownership
+from agent.upkeep import built_on
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -5,12 +5,13 @@ from __future__ import annotations
 import time
 
 from agent import state
+from agent.copies import transfers
+from agent.daemon import doubled, health
+from agent.firewall import firewall
 from agent.journal import Failed, Run
-from agent.network import firewall, ports, transfers
+from agent.network import ports
 from agent.paths import CURRENT
-from agent.release import health
 from agent.services import services, support
-from agent.source import doubled
 from agent.system import contents, files
 from agent.takeover import competitors, old_processes, ownership
 

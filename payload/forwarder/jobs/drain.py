@@ -1,7 +1,7 @@
 """
 Keeps new jobs away from a drained node, by intercepting the three ways in which they arrive: a
 peer's request to start one, the daemon's own request for one (a claim), and commands in the
-response to a relay heartbeat. agent/phases/drain.py turns a drain on and off.
+response to a relay heartbeat. agent/jobs/drain.py turns a drain on and off.
 """
 
 from __future__ import annotations

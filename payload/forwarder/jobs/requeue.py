@@ -1,6 +1,6 @@
 """
 Returns the jobs that a restart by the agent has ended to the leader's queue. The agent names their
-claims in a file (agent/release/ended_jobs.py).
+claims in a file (agent/jobs/ended_jobs.py).
 
 The only way back is POST /work/fail. It checks neither the job's state nor who holds the claim, and
 drops a job on its last attempt for good. So the claim is read again before each request.

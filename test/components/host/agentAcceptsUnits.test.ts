@@ -1,5 +1,5 @@
 /**
- * The agent refuses a unit, program or job that would not start our launcher (payload/agent/dry_start/units.py). Simulated
+ * The agent refuses a unit, program or job that would not start our launcher (payload/agent/services/units.py). Simulated
  * hosts do not run that check, so here it reads what we render, for every supervisor and every key of the inventory.
  */
 
@@ -49,13 +49,13 @@ const EVERYTHING: HostPart = {
 const CHECK = `
 import json, sys
 from unittest import mock
-from agent.dry_start import starters, trial, units
+from agent.dry_start import starters, trial
 from agent.paths import SERVICE
-from agent.services import services, support
+from agent.services import services, support, units
 
 for unit in json.load(sys.stdin):
     name = unit["name"]
-    with mock.patch("agent.system.inspection.supervisord", return_value=(None, [], None)):
+    with mock.patch("agent.machine.inspection.supervisord", return_value=(None, [], None)):
         service = services.KINDS[unit["manager"]](name=support.PREFIX + name if name else SERVICE)
     service.text = lambda: "an older text"
     program = support.folder_of(name) + "/run" if name else starters.LAUNCHER

@@ -43,7 +43,7 @@ describe("the agent's modules", () => {
     const volumes = [...new Set(rented.flatMap((container) => container.volumes))];
     const list = (words: readonly string[]) => `[${words.map((word) => `"${word}"`).join(", ")}]`;
     expect(readSource("payload/agent/paths.py")).toContain(`START_SCRIPTS = ${list(scripts)}\n`);
-    expect(readSource("payload/agent/system/volume.py")).toContain(`PLACES = ${list(volumes)}\n`);
+    expect(readSource("payload/agent/machine/volume.py")).toContain(`PLACES = ${list(volumes)}\n`);
   });
 });
 

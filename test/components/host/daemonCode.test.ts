@@ -18,7 +18,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const AGENT = `
 import json, sys
-from agent.source import daemon_code, git
+from agent.git import daemon_code, git
 repository = git.Repository(*sys.argv[1:3])
 print(json.dumps(daemon_code.fact(repository, repository.head(), "none", *json.loads(sys.argv[3]))))`;
 

@@ -16,7 +16,7 @@ const JOB_TYPES = ["work_id", "error", "created_at", "claimed_at", "completed_at
 
 /** In a path, OTHER stands for the other host, and JOB for the test's latest job. */
 export const READ: Readonly<Record<string, Fields>> = {
-  // payload/agent/release/health.py, facts/workload.py and canary/observer.py read these two.
+  // payload/agent/daemon/health.py, facts/workload.py and canary/observer.py read these two.
   "/health": {
     values: [
       "node_id",

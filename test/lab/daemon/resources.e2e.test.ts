@@ -14,9 +14,9 @@ afterEach(cleanUp);
 const PROBE = `
 import json, sys
 sys.path.insert(0, "payload")
+from agent.daemon import health
 from agent.facts import workload
 from agent.network import ports
-from agent.release import health
 host, port = sys.argv[1].split(":")
 answers = {}
 health.status_fact(host, int(port), answers=answers)

@@ -14,9 +14,12 @@ from unittest import mock
 from private import PAYLOAD, ROOT
 
 # isort: split
-from agent import state, upgrade
+from agent import state
+from agent.git import git, next_source
 from agent.journal import Run
+from agent.machine import machine
 from agent.paths import BASE, CURRENT, NEXT_VENV, PYTHON, STATE, VENV
+from agent.phases import upgrade
 from agent.python import (
     cuda_links,
     downloads,
@@ -27,8 +30,7 @@ from agent.python import (
     torch_gpu,
     venv,
 )
-from agent.source import git, next_source
-from agent.system import files, machine
+from agent.system import files
 
 sys.path.append(os.path.join(PAYLOAD, "install"))
 import launchd

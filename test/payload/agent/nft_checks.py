@@ -11,7 +11,7 @@ from pathlib import Path
 
 from private import ROOT
 
-from agent.network import firewall_rules
+from agent.firewall import firewall_rules
 from agent.paths import LOG_DIR
 
 NFT = os.environ["NFT"] + "/nft"

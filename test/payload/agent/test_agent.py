@@ -15,13 +15,15 @@ import private
 from private import ROOT
 
 from agent import journal, state
+from agent.daemon import health
 from agent.facts import facts, work
+from agent.machine import host_keys
 from agent.network import ports
 from agent.phases import secrets_files
 from agent.python import venv
-from agent.release import health, release
+from agent.release import release
 from agent.services import deadman, service_own, service_systemd, services
-from agent.system import contents, files, host_keys, shell, tools
+from agent.system import contents, files, shell, tools
 from agent.takeover import commands, old_processes, old_units
 
 ME = pwd.getpwuid(os.geteuid()).pw_name

@@ -13,13 +13,15 @@ from test_running_jobs import DAEMON, TRAINING, Host
 
 # isort: split
 from agent import state
-from agent.facts import forwarder_status
+from agent.git import next_source
+from agent.jobs import claims, drain, ended_jobs, running_jobs
+from agent.jobs import pending_record as record
 from agent.journal import Run
+from agent.network import forwarder_status
 from agent.paths import NEXT_SOURCE, NEXT_VENV, VENV_RECORD
-from agent.pending import record, switch
-from agent.phases import drain
-from agent.release import claims, ended_jobs, prepared, release, running_jobs, switch_undo, versions
-from agent.source import next_source
+from agent.pending import switch
+from agent.release import prepared, release, versions
+from agent.switch import switch_undo
 from agent.system import files
 from forwarder.jobs import pending_switch
 

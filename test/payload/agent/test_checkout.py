@@ -12,11 +12,11 @@ from private import ROOT, needs_root
 
 # isort: split
 from agent import state
+from agent.git import checkout, git, git_command, git_remote
 from agent.journal import Failed, Held
 from agent.paths import CURRENT, NEXT_VENV, VENV
 from agent.python import runtime_switch
-from agent.source import checkout, git, git_remote, source
-from agent.system import inspection
+from agent.source import source
 
 ME = pwd.getpwuid(os.getuid()).pw_name
 OLD = {"a": "1", "same": "s", "gone/x": "x", "was-file": "f", "was-folder/y": "y", "config": "1"}
@@ -135,8 +135,8 @@ class Checkout(unittest.TestCase):
     def test_our_copy_of_a_tracked_file_is_no_local_change_and_stays(self):
         write(self.top, {"config": "ours"})
         state.update(placed={f"{self.top}/config": "digest"})
-        self.assertTrue(inspection.commit(str(self.top))["dirty"])
-        self.assertFalse(inspection.commit(str(self.top), [f"{self.top}/config"])["dirty"])
+        self.assertTrue(git_command.commit(str(self.top))["dirty"])
+        self.assertFalse(git_command.commit(str(self.top), [f"{self.top}/config"])["dirty"])
         self.prepare(self.new)
         checkout.move(self.repository, self.old, self.new)
         self.assertEqual(self.texts(), {**NEW, "config": "ours"})

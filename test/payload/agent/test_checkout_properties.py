@@ -14,8 +14,8 @@ from used_checkout import IS_ROOT, ME, OTHER, Host, run_git, write
 
 # isort: split
 from agent import state
+from agent.git import git
 from agent.journal import Failed, Held
-from agent.source import git
 
 SEED, CASES = int(os.environ.get("SEED", "1")), int(os.environ.get("CASES", "6"))
 FOLDERS = ("app", "data", "data/deep", "models")

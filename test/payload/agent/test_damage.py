@@ -12,9 +12,10 @@ import private  # noqa: F401
 
 # isort: split
 from agent import state
+from agent.daemon import doubled
+from agent.git import git, git_damage
 from agent.journal import Run
 from agent.python import runtime_build, venv_damage
-from agent.source import doubled, git, git_damage
 from agent.system import files
 
 USER = files.owner_name(os.geteuid())

@@ -13,11 +13,11 @@ import private
 
 # isort: split
 from agent import main, paths
+from agent.guards.guards import data_guard, kill_guard, observer, port_guard
 from agent.journal import Failed, Run
 from agent.python import venv
-from agent.python.guards import data_guard, kill_guard, observer, port_guard
-from agent.release import built_on
 from agent.system import files
+from agent.upkeep import built_on
 from exporter import alterations
 
 CLEAN_UP = pathlib.Path(private.PAYLOAD, "../lab/daemon/scripts/disk_monitor.py")

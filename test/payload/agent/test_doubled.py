@@ -13,7 +13,7 @@ from unittest import mock
 
 from private import ROOT  # isort: skip
 
-from agent.source import doubled
+from agent.daemon import doubled
 
 USER = getpass.getuser()
 

@@ -8,7 +8,7 @@ from unittest import mock
 import private
 
 # isort: split
-from agent.system import inspection
+from agent.machine import inspection
 from agent.takeover import old_loops, old_processes
 
 

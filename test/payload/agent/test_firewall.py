@@ -5,7 +5,8 @@ import unittest
 import unittest.mock
 
 from private import ROOT
-from agent.network import builtin_peers, firewall, firewall_rules
+from agent.firewall import firewall, firewall_rules
+from agent.network import builtin_peers
 from agent.system import files
 
 ALL, NONE = "CapEff:\t000001ffffffffff\n", "CapEff:\t00000000a80425fb\n"

@@ -4,7 +4,7 @@ import unittest
 
 import private  # noqa: F401
 
-from agent.network import firewall_rules
+from agent.firewall import firewall_rules
 
 SPEC = {"ipv4": ["192.0.2.0/24"], "ipv6": ["2001:db8::/32"], "interfaces": ["lo"], "ports": [8770]}
 

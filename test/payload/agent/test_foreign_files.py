@@ -12,8 +12,9 @@ from private import ROOT, needs_root
 # isort: split
 from agent import state
 from agent.journal import Failed
-from agent.services import service_own, start_scripts
-from agent.system import files, foreign_files, host_keys
+from agent.machine import host_keys, start_scripts
+from agent.services import service_own
+from agent.system import files, foreign_files
 from agent.takeover import competitors, old_lines
 
 BLOCK, KEYS = service_own.BLOCK, host_keys.block("/v")

@@ -5,7 +5,7 @@ from unittest import mock
 
 import private  # noqa: F401
 
-from agent.network import firewall_rules, forwarded_ports
+from agent.firewall import firewall_rules, forwarded_ports
 
 PORTS = [8050, 8051, 8770]
 DNAT = "-j DNAT --to-destination 172.17.0.2:8770"

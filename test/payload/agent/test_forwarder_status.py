@@ -8,7 +8,7 @@ import unittest
 import private
 from private import ROOT
 
-from agent.facts import forwarder_status
+from agent.network import forwarder_status
 
 FOLDER = ROOT + "/opt/ringrift-p2p/paths"
 SUMMARY = {

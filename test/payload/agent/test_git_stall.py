@@ -17,8 +17,8 @@ from private import ROOT
 
 # isort: split
 from agent import journal, state
-from agent.source import git, git_remote, git_stall
-from agent.system import inspection
+from agent.git import git, git_remote, git_stall
+from agent.machine import inspection
 
 STALLED = "the server has sent nothing for 1.5 s"
 

@@ -13,8 +13,8 @@ from private import ROOT
 
 # isort: split
 from agent import journal
+from agent.git import git, git_remote
 from agent.python import pip_errors
-from agent.source import git, git_remote
 from agent.system import logins
 
 TOKEN = "planted-token"

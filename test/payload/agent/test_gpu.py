@@ -9,7 +9,7 @@ from unittest import mock
 
 import private  # noqa: F401
 
-from agent.facts import gpu
+from agent.machine import gpu
 
 ONE = "echo 'NVIDIA A10, 23028, GPU-1, 550.54'\n"
 

@@ -9,7 +9,7 @@ import unittest
 from private import ROOT
 
 # isort: split
-from agent.python import guards
+from agent.guards import guards
 
 SCRIPT = "getattr(sys, 'argv', [''])[0].rpartition('/')[2]"
 IN_DAEMON = (

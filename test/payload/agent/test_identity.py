@@ -7,10 +7,11 @@ from unittest import mock
 
 from private import ROOT
 from agent import paths, state
-from agent.network import tailnet
+from agent.machine import host_keys, machine, volume
 from agent.phases import absent, prepare
 from agent.services import support
-from agent.system import files, host_keys, machine, volume
+from agent.system import files
+from agent.tailnet import tailnet
 
 ME = pwd.getpwuid(os.geteuid()).pw_name
 FIRST, SECOND = {"/etc/machine-id": "a", "uuid": "1"}, {"/etc/machine-id": "b", "uuid": "1"}

@@ -6,7 +6,7 @@ from unittest import mock
 
 from private import PAYLOAD
 
-from agent.system import inspection
+from agent.machine import inspection
 
 BOOT = ["/bin/bash", "/opt/instance-tools/bin/boot_default.sh"]
 

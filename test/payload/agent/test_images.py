@@ -12,10 +12,11 @@ from private import ROOT, needs_root
 
 # isort: split
 from agent.journal import Run
+from agent.machine import machine
 from agent.paths import BASE, STATE, VENV
 from agent.python import image, runtime, runtime_build
-from agent.release import upkeep
-from agent.system import files, machine
+from agent.system import files
+from agent.upkeep import upkeep
 
 DRIVER, TOOLKIT = "/usr/local/nvidia/lib64", "/usr/local/cuda/lib64"
 START = {"HOSTNAME": "c1", "CUDA_VERSION": "12.8", "LD_LIBRARY_PATH": f"{DRIVER}:{TOOLKIT}"}

@@ -9,8 +9,8 @@ from private import ROOT
 
 from agent import journal, main, state
 from agent.facts import installation
+from agent.machine import machine
 from agent.phases import absent
-from agent.system import machine
 
 MOUNTS = """\
 1 0 0:1 / / rw - overlay overlay rw

@@ -59,10 +59,10 @@ class Image(unittest.TestCase):
         processes = [(2, ["sshd"]), (3, ["supervisord"]), (4, ["python3", "/bin/supervisord"])]
         owners = {1: 0, 2: 0, 3: 1000, 4: 0}
         fakes = {"processes": lambda: processes, "stat_of": lambda pid: (1, 0)}
-        with mock.patch.multiple("agent.system.inspection", **fakes):
+        with mock.patch.multiple("agent.machine.inspection", **fakes):
             with mock.patch.object(image, "owner_of", owners.get):
                 for name, expected in (b"tini", [4, 2, 1]), (b"(sd-stubinit)", [4, 2]):
-                    with mock.patch("agent.system.inspection.quiet_read", return_value=name):
+                    with mock.patch("agent.machine.inspection.quiet_read", return_value=name):
                         self.assertEqual(image.container_processes(), expected)
 
     def test_the_start_scripts_variables_outlast_a_login_without_them(self):

@@ -11,7 +11,7 @@ from test_data_guard import make_venv
 from test_takeover import InFolder
 
 from agent import paths
-from agent.python import guards
+from agent.guards import guards
 
 DAEMON = """import asyncio
 from scripts.p2p.managers.recovery_manager import RecoveryManager

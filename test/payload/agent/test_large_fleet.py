@@ -12,8 +12,8 @@ from unittest import mock
 from private import ROOT
 
 from agent import journal
-from agent.facts import checks, facts, stale_keys, unmanaged, work
-from agent.release import health
+from agent.daemon import health, stale_keys
+from agent.facts import checks, facts, unmanaged, work
 from agent.system import files
 
 NAMES = [f"vast-{29_000_000 + index}".ljust(100, "x") for index in range(1000)]

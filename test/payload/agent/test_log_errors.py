@@ -14,8 +14,9 @@ import private  # noqa: F401
 # isort: split
 from agent.canary import command
 from agent.journal import Failed
-from agent.logs import new_errors, output, python_errors, redaction
-from agent.system import inspection
+from agent.logs import new_errors, output, python_errors
+from agent.machine import inspection
+from agent.system import redaction
 
 MISTAKES = """
 plan_copies
@@ -131,6 +132,7 @@ class InFolder(unittest.TestCase):
         secrets = self.folder / "secret-env-1"
         secrets.write_text(json.dumps({"ANY": "planted value"}))
         self.patch("agent.release.daemon_env.SECRET_ENV", str(secrets))
+        self.patch("agent.system.redaction.SECRET_ENV", str(secrets))
         self.release = {
             "user": pwd.getpwuid(os.geteuid()).pw_name,
             "launch": {"workingDirectory": folder.name, "environment": {"PATH": os.defpath}},

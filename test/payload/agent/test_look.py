@@ -18,10 +18,9 @@ from private import PAYLOAD, ROOT
 from agent import state
 from agent.facts import facts
 from agent.network import http_get, ports
-from agent.phases import stage
 from agent.python import venv
 from agent.services import service_supervisord
-from agent.system import files, shell
+from agent.system import files, shell, stage
 
 MEMBERS = {"statename": ("string", "RUNNING"), "pid": ("int", "65"), "description": ("string", "pid 65, uptime 0:13:24")}
 FOUND = "".join("<member>\n<name>%s</name>\n<value><%s>%s</%s></value>\n</member>" % (name, kind, value, kind) for name, (kind, value) in MEMBERS.items())

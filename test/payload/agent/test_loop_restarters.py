@@ -12,7 +12,7 @@ import private
 
 # isort: split
 from agent.journal import Failed
-from agent.services import team_control
+from agent.switch import team_control
 from agent.system import shell
 from agent.takeover import old_jobs, old_loops
 

@@ -10,9 +10,10 @@ from private import ROOT
 
 # isort: split
 from agent import state
+from agent.daemon import doubled
 from agent.journal import Failed
-from agent.source import doubled
-from agent.system import files, volume
+from agent.machine import volume
+from agent.system import files
 
 
 def refusing(name, number):

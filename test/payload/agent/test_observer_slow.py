@@ -11,9 +11,9 @@ import time
 from test_observer import InFolder
 
 from agent.facts import observed
+from agent.guards import guards
 from agent.observer.observer_memory import process_rows
 from agent.paths import OBSERVER
-from agent.python import guards
 
 PROGRAM = """\
 import asyncio, ctypes, os, subprocess, sys, threading, time

@@ -6,8 +6,9 @@ from unittest import mock
 import private  # noqa: F401
 
 from agent import journal, state
-from agent.network import own_tailscaled, ssh_session, tailnet
+from agent.facts import ssh_session
 from agent.phases import join
+from agent.tailnet import own_tailscaled, tailnet
 
 USERSPACE = "tailscaled --tun=userspace-networking"
 

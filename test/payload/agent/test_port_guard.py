@@ -14,7 +14,7 @@ from test_data_guard import make_venv
 from test_takeover import InFolder
 
 from agent import paths
-from agent.python import guards
+from agent.guards import guards
 
 NODE = "127.83.139.29"
 LISTENS = """import asyncio, socket, sys

@@ -13,8 +13,8 @@ from unittest import mock
 import private  # noqa: F401
 
 from agent import journal
-from agent.network import proxy, proxy_services, system_proxy
-from agent.services import support
+from agent.network import proxy, system_proxy
+from agent.services import proxy_services, support
 from agent.system import logins, shell
 
 URL = "http://proxy.test:3128"

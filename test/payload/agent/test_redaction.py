@@ -11,11 +11,10 @@ import private  # noqa: F401
 # isort: split
 from agent import journal, main, paths, state
 from agent.facts import job_error
-from agent.logs import redaction
+from agent.git import git
 from agent.python import pip_errors
 from agent.services import services, team_services
-from agent.source import git
-from agent.system import apt_errors, shell
+from agent.system import apt_errors, redaction, shell
 from forwarder.jobs import failures
 
 SECRET = "walnut-ferry-compass"

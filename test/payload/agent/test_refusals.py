@@ -14,8 +14,8 @@ from private import ROOT
 # isort: split
 from agent import main, state
 from agent.facts import refusals
+from agent.firewall import firewall
 from agent.journal import Run
-from agent.network import firewall
 from agent.phases import prepare
 from agent.python import image, runtime, runtime_build, venv
 from agent.source import source

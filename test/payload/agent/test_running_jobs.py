@@ -7,10 +7,9 @@ import private  # noqa: F401
 
 # isort: split
 from agent import state
+from agent.jobs import drain, running_jobs
 from agent.journal import Run
-from agent.phases import drain
-from agent.release import running_jobs
-from agent.system import inspection
+from agent.machine import inspection
 
 PYTHON = "/opt/ringrift-p2p/venv/bin/python"
 DAEMON = (10, 1, [PYTHON, "scripts/p2p_orchestrator.py", "--node-id", "train_1"])
@@ -34,7 +33,7 @@ class Host(unittest.TestCase):
             mock.patch.object(running_jobs, "is_in_container", lambda pid: False),
             mock.patch.object(running_jobs, "say"),
             mock.patch("agent.journal.say"),
-            mock.patch("agent.facts.forwarder_status.is_installed", lambda: True),
+            mock.patch("agent.network.forwarder_status.is_installed", lambda: True),
             mock.patch.object(inspection, "processes", self.processes),
             mock.patch.object(inspection, "stat_of", self.stat_of),
         ):
@@ -141,7 +140,7 @@ class Waiting(Host):
 
     def test_a_count_without_a_process_defers_nothing(self):
         self.table = [DAEMON]
-        with mock.patch("agent.release.health.get", return_value=(200, {"training_jobs": 1}, None)):
+        with mock.patch("agent.daemon.health.get", return_value=(200, {"training_jobs": 1}, None)):
             self.assertTrue(self.may_restart(health={"address": "127.0.0.1", "port": 1}))
         self.assertEqual(self.clock, running_jobs.REPORT_SECONDS)
 

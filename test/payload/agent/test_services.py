@@ -15,10 +15,12 @@ import private
 # isort: split
 from agent import paths
 from agent.facts import code_faults
+from agent.jobs import running_jobs
 from agent.journal import Failed
-from agent.release import daemon_env, launcher, running_jobs
-from agent.services import service_record, team_control
-from agent.system import inspection
+from agent.machine import inspection
+from agent.release import daemon_env, launcher
+from agent.services import service_record
+from agent.switch import team_control
 from agent.takeover import old_loops
 from forwarder.leader import fence, tenure
 

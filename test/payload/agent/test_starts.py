@@ -15,9 +15,12 @@ from private import ROOT
 
 # isort: split
 from agent.journal import Failed
-from agent.release import launcher, switching, upkeep
+from agent.machine import inspection
+from agent.release import launcher
 from agent.services import service_systemd, services
-from agent.system import inspection, mounts
+from agent.switch import switching
+from agent.system import mounts
+from agent.upkeep import upkeep
 
 
 class InFolder(unittest.TestCase):

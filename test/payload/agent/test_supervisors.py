@@ -12,16 +12,11 @@ from unittest import mock
 from private import ROOT
 
 # isort: split
-from agent.release import launcher, start_check, upkeep
-from agent.services import (
-    image_supervisord,
-    job_score,
-    oom,
-    program_text,
-    service_supervisord,
-    support,
-)
-from agent.system import inspection
+from agent.machine import image_supervisord, inspection
+from agent.release import launcher
+from agent.services import oom, program_text, service_supervisord, support
+from agent.system import job_score
+from agent.upkeep import start_check, upkeep
 
 
 def tree(texts):

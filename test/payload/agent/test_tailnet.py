@@ -5,7 +5,7 @@ from unittest import mock
 
 import private  # noqa: F401
 from agent import paths, state
-from agent.network import tailnet
+from agent.tailnet import tailnet
 
 
 class Forget(unittest.TestCase):

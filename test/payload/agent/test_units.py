@@ -7,8 +7,8 @@ import unittest
 from private import PAYLOAD
 from test_takeover import InFolder
 
-from agent.dry_start import units
 from agent.dry_start.trial import Refused
+from agent.services import units
 from agent.services.services import Launchd, Systemd
 
 

@@ -7,8 +7,8 @@ from unittest import mock
 from used_checkout import IS_ROOT, OTHER, Host, run_git, write
 
 # isort: split
+from agent.git import git
 from agent.journal import Failed, Held
-from agent.source import git
 
 ONE = {"main.py": "1", "other.py": "o", "data/state": "1", "data/deep/x": "1", "notes/a": "1"}
 TWO = {**ONE, "main.py": "2"}
@@ -190,7 +190,7 @@ class BeforeTheStop(Case):
         ):
             host.prepare(commits[1])
         read_only = os.statvfs_result((*real[:8], os.ST_RDONLY, real[9]))
-        refuses = mock.patch("agent.source.access.is_writable", lambda _: False)
+        refuses = mock.patch("agent.git.access.is_writable", lambda _: False)
         with refuses, mock.patch("os.statvfs", lambda _: read_only):
             self.assert_held(commits[1], "read-only file system")
         write(host.top, {".git/HEAD.lock": ""})

@@ -12,11 +12,11 @@ from private import ROOT
 
 # isort: split
 from agent import state
+from agent.git import checkout, git, git_command, next_source
 from agent.journal import Run
 from agent.paths import CURRENT
-from agent.release import switch_steps, switch_undo, switching
-from agent.source import checkout, git, next_source, obstacles, source
-from agent.system import inspection
+from agent.source import obstacles, source
+from agent.switch import switch_steps, switch_undo, switching
 
 IS_ROOT = os.getuid() == 0
 ME = pwd.getpwuid(os.getuid()).pw_name
@@ -150,7 +150,7 @@ class Host:
         return " ".join(obstacle["text"] for obstacle in self.obstacles(commit))
 
     def is_dirty(self):
-        return inspection.commit(str(self.top), [], self.owner)["dirty"]
+        return git_command.commit(str(self.top), [], self.owner)["dirty"]
 
     def link_to_volume(self, name):
         volume = Path(tempfile.mkdtemp(dir=self.folder)) / "volume"

@@ -17,7 +17,7 @@ from unittest import mock
 from test_space import sizes_by_inode
 from test_standby import IN_MEMORY
 
-from agent.release import restore_watch
+from agent.copies import restore_watch
 from copies import lone_games, open_files, standby_move
 from copies.copy_host import Host
 from copies.copy_rules import CopyError, SourceBusy, parse_standby

@@ -11,7 +11,8 @@ from test_manifest import MODEL, SAMPLES, STANDBY, Leader, WithLeader, archive
 from test_space import GAMES, GAMES_RULE, PERCENT, OnSmallDisk
 from test_standby import ELO
 
-from agent.facts import copy_status, data_sizes
+from agent.copies import copy_status
+from agent.facts import data_sizes
 from copies import standby_former
 from copies.copy_rules import CopyError
 from copies.copy_schedule import Schedule

@@ -14,7 +14,7 @@ sys.dont_write_bytecode = True
 PAYLOAD = pathlib.Path(__file__).resolve().parents[3] / "payload"
 sys.path.insert(0, str(PAYLOAD))
 
-from agent.facts import gpu
+from agent.machine import gpu
 from copies import copy_gpu, copy_landing, copy_send
 from copies.copy_host import Host
 from copies.copy_job import Failure, Job

@@ -7,7 +7,7 @@ from test_manifest import MODEL, SAMPLES, archive
 from test_space import PERCENT, OnSmallDisk
 from test_standby import make_database
 
-from agent.facts import copy_status
+from agent.copies import copy_status
 from copies.copy_job import Job
 from copies.copy_rules import Rule
 

@@ -6,7 +6,7 @@ from unittest import mock
 from folder_fleet import RATINGS, FolderSource, InFleet, rule
 from test_manifest import MODEL, MODELS, archive
 
-from agent.facts import copy_status
+from agent.copies import copy_status
 from copies.copy_job import Job
 from copies.copy_schedule import Schedule
 from forwarder.jobs.leader_queue import LeaderQueue

@@ -6,7 +6,7 @@ from unittest import mock
 
 from folder_fleet import GAMES, PERCENT, RATINGS, FolderSource, InFleet, rule
 
-from agent.release import restore_watch
+from agent.copies import restore_watch
 from copies.games_job import GamesJob
 from forwarder.transfers import transfer_listing
 

@@ -11,8 +11,7 @@ from unittest import mock
 
 from test_standby import ELO, QUEUE, OnStandby, make_database
 
-from agent.facts import copy_status
-from agent.release import restore_watch
+from agent.copies import copy_status, restore_watch
 from copies import copier, copy_job, copy_landing, copy_upkeep, standby_manifest, standby_move
 from copies.copy_job import Job
 from copies.copy_rules import Rule, Standby

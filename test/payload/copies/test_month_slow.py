@@ -24,7 +24,7 @@ from test_space import sizes_by_inode
 from test_standby import ELO, IN_MEMORY
 from test_trash import GAMES_RULE
 
-from agent.facts import copy_status
+from agent.copies import copy_status
 from copies import copier, standby_move
 from copies.copy_host import Host
 from copies.copy_job import Job

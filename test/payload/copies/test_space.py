@@ -8,7 +8,7 @@ from unittest import mock
 from test_manifest import SAMPLES, STANDBY, WithLeader, archive
 from test_standby import ELO, make_database
 
-from agent.facts import copy_status
+from agent.copies import copy_status
 from copies import copier, copy_send, standby_move
 from copies.copy_job import Job
 from copies.copy_rules import CopyError, Rule

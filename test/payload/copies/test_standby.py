@@ -16,8 +16,7 @@ from unittest import mock
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "payload"))
 
-from agent.facts import copy_status
-from agent.release import restore_watch
+from agent.copies import copy_status, restore_watch
 from copies import standby_move, standby_restore
 from copies.copy_host import Host
 from copies.copy_receipts import stamp_of

@@ -11,7 +11,7 @@ from test_manifest import SAMPLES, STANDBY, archive
 from test_space import CHAMPION, GAMES, PERCENT, OnSmallDisk
 from test_standby import ELO, QUEUE, make_database
 
-from agent.facts import copy_status
+from agent.copies import copy_status
 from copies import copier, standby_trash
 from copies.copy_job import Job
 from copies.copy_rules import DAY, CopyError, Rule

@@ -15,7 +15,7 @@ PAYLOAD = Path(__file__).resolve().parents[3] / "payload"
 sys.path.insert(0, str(PAYLOAD))
 
 from agent.facts import newest, workload
-from agent.release import daemon_env
+from agent.system import env_file
 from exporter import exposition, stall_watch, work_watch
 
 DISK = "RINGRIFT_P2P_DISK_WARNING_THRESHOLD"
@@ -110,12 +110,12 @@ class Settings(InFolder):
 
     def test_the_env_file_overrides_nothing_and_makes_no_coordinator(self):
         self.write(".env.local", 0, "A=file\n B = '1' \nB=2\nRINGRIFT_IS_COORDINATOR=true\n")
-        found = daemon_env.with_env_file({"A": "process"}, self.folder)
+        found = env_file.with_env_file({"A": "process"}, self.folder)
         self.assertEqual(found, {"A": "process", "B": "1"})
 
     def test_an_env_file_that_is_a_pipe_does_not_block(self):
         os.mkfifo(self.folder + "/.env.local")
-        self.assertEqual(daemon_env.with_env_file({}, self.folder), {})
+        self.assertEqual(env_file.with_env_file({}, self.folder), {})
 
     @unittest.skipUnless(os.uname().sysname == "Linux", "needs Linux")
     def test_the_environment_is_the_daemons_and_not_the_forwarders(self):

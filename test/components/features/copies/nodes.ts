@@ -150,7 +150,7 @@ export class Node {
   /** As a probe reads it. */
   fact(): CopiesFact | undefined {
     const program = `import json, sys; sys.path.insert(0, sys.argv[1])
-from agent.facts import copy_status
+from agent.copies import copy_status
 print(json.dumps(copy_status.fact(sys.argv[2])))`;
     const copies: unknown = JSON.parse(python(program, PAYLOAD, this.folder));
     return transfersFact.parse({ ...NO_TRANSFERS, copies }).copies;

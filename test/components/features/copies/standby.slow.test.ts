@@ -229,7 +229,7 @@ it("tells the other voters its account, which is how a self-managed standby is s
   configure(s, [], { games: false });
   s.start();
   const probe = `import json, sys; sys.path.insert(0, sys.argv[1])
-from agent.facts import forwarder_status as status
+from agent.network import forwarder_status as status
 status.FOLDER = sys.argv[2]
 print(json.dumps(status.fact()))`;
   if (!fs.existsSync(join(l.folder, "forwarder.py"))) write(join(l.folder, "forwarder.py"), "");

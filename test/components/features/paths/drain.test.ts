@@ -118,7 +118,7 @@ describe("the agent's own drain", () => {
   it("ends when the agent is killed", async () => {
     const program = `import sys, time
 sys.path.insert(0, sys.argv[1])
-from agent.phases import drain
+from agent.jobs import drain
 drain.FOLDER = sys.argv[2]
 drain.begin("rollout")
 print(flush=True)

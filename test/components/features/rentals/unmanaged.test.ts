@@ -79,7 +79,7 @@ it("finds nodes that a host hears and its list does not have, with the address o
 import json, sys
 sys.path.insert(0, sys.argv[1])
 from agent.facts import unmanaged
-from agent.network import tailnet
+from agent.tailnet import tailnet
 unmanaged.BASE = sys.argv[2]
 tailnet.ask = lambda *words: {"Peer": {"key": {"HostName": "Vast-2", "TailscaleIPs": ["100.64.0.2"]}}}
 peers = {"vast-2": {"seconds_since_heartbeat": 14}, "vast-7": {"seconds_since_heartbeat": 120}}

@@ -28,7 +28,7 @@ def cut_after(owner, function, name_of):
 
 main, journal, git, as_user = (
     importlib.import_module("agent." + name)
-    for name in ("main", "journal", "source.git", "system.as_user")
+    for name in ("main", "journal", "git.git", "system.as_user")
 )
 cut_after(journal.Run, "step", str)
 cut_after(git.Repository, "run", lambda verb: verb in GIT_WRITES and f"git {verb}")

@@ -1,0 +1,1 @@
+"""Checks the running daemon's health, and works around its faults."""

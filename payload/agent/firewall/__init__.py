@@ -1,0 +1,1 @@
+"""Restricts access to the daemon's ports."""

@@ -1,0 +1,1 @@
+"""Runs git in a checkout. It knows nothing of releases."""

@@ -1,0 +1,1 @@
+"""Installs the guards, which keep RingRift's scripts from doing harm."""

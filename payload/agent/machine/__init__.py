@@ -1,0 +1,1 @@
+"""Finds out what kind of machine this is, and keeps its identity."""

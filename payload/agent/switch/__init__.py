@@ -1,0 +1,1 @@
+"""Switches the host to another release, and undoes a switch that fails."""

@@ -1,0 +1,1 @@
+"""Inspects this host's tailscaled, and logs it out."""

@@ -1,0 +1,1 @@
+"""Repairs drift that needs no restart, and checks that the daemon could start again."""
