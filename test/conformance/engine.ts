@@ -89,7 +89,7 @@ export class Project {
       fs.copyFileSync(path.join(here, "programs", program), path.join(this.directory, "index.ts"));
       file(
         "tsconfig.json",
-        `{ "compilerOptions": { "target": "es2022", "module": "commonjs", "moduleResolution": "node10", "strict": true, "skipLibCheck": true } }`,
+        `{ "compilerOptions": { "target": "es2022", "module": "nodenext", "strict": true, "skipLibCheck": true } }`,
       );
     } else {
       file(

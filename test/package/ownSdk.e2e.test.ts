@@ -109,8 +109,12 @@ describe("the newest SDK", () => {
   });
 });
 
-it("runs a project of an earlier release that has no settings, and no TypeScript of its own", async () => {
-  const dependencies = { "@pulumi/pulumi": "3.280.0", "p2p-fleet": `file:${tarball}` };
+it("runs a project of an earlier release that has no settings, with TypeScript of its own and no ts-node", async () => {
+  const dependencies = {
+    "@pulumi/pulumi": "3.280.0",
+    "p2p-fleet": `file:${tarball}`,
+    typescript: "6.0.3",
+  };
   const sh = project("earlier", {
     "package.json": JSON.stringify({ dependencies }),
     "Pulumi.yaml": "name: own\nruntime: nodejs\n",

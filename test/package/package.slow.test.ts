@@ -156,7 +156,7 @@ describe("the installed package", () => {
 
   it("has types that accept a program with the component, and refuse wrong arguments", async () => {
     writeFileSync(join(folder, "typed.ts"), TYPED);
-    const tsc = [process.execPath, join(folder, "node_modules/typescript/bin/tsc"), "typed.ts"];
+    const tsc = [process.execPath, join(root, "node_modules/typescript/bin/tsc"), "typed.ts"];
     const options = "--noEmit --strict --skipLibCheck --target es2022 --module commonjs".split(" ");
     expect(await run([...tsc, ...options], { cwd: folder })).toMatchObject({ stdout: "", code: 0 });
   });

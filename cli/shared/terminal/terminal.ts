@@ -1,13 +1,32 @@
 /** Knows the terminal's colours and width, and makes text safe to print there. */
 
-import picocolors from "picocolors";
+import { styleText } from "node:util";
 import { clip } from "../../../components/shared/columns";
 import { singleLine } from "../../../components/shared/untrusted";
 
+/** Node's own check differs: it lets FORCE_COLOR override NO_COLOR, and leaves out terminals that it does not know. */
+function hasColours({ argv, env, stdout }: NodeJS.Process): boolean {
+  if (env["NO_COLOR"] || argv.includes("--no-color")) return false;
+  if (env["FORCE_COLOR"]) return true;
+  if (env["CI"] || argv.includes("--color")) return stdout.isTTY || "FORCE_COLOR" in env;
+  return stdout.isTTY && env["TERM"] !== "dumb";
+}
+
+const isColoured = hasColours(process);
+
+function painter(style: Parameters<typeof styleText>[0]): (text: string) => string {
+  return (text) => (isColoured ? styleText(style, text, { validateStream: false }) : text);
+}
+
 /** Colours text on a terminal, and respects NO_COLOR, --no-color and FORCE_COLOR. */
-export const colour = picocolors.createColors(
-  picocolors.isColorSupported && (process.stdout.isTTY || "FORCE_COLOR" in process.env),
-);
+export const colour = {
+  bold: painter("bold"),
+  dim: painter("dim"),
+  red: painter("red"),
+  green: painter("green"),
+  yellow: painter("yellow"),
+  cyan: painter("cyan"),
+};
 
 /** Returns the width for tables: the terminal's, between 60 and 120, or 100 without a terminal. */
 export function tableWidth(): number {

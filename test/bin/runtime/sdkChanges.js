@@ -14,6 +14,6 @@ const changes = {
     hasPositions && String(sdk("runtime/resource.js").registerResource).includes("hideDiffs:"),
   frames: traceOf(0).length,
   skipsDebug: sdk("log").debug.length === 0,
-  heavyModules: Object.keys(require.cache).filter((file) => /\/typescript\//.test(file)),
+  heavyModules: Object.keys(require.cache).filter((file) => /\/typescript[/@]/.test(file)),
 };
 console.log(JSON.stringify(changes));
