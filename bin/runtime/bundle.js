@@ -7,6 +7,8 @@ const path = require("node:path");
 const { cacheFolder, isInCheckout, root } = require("./cacheFolder.js");
 const { ENTRY_POINTS } = require("./entryPoints.js");
 
+const OLDEST_NODE = 26;
+
 /** Folder of bundles in a writable checkout. */
 const home = path.join(root, ".cache", "bundle");
 
@@ -26,7 +28,7 @@ function buildOptions(entry, external) {
     entryPoints: [entry],
     bundle: true,
     platform: "node",
-    target: "node26",
+    target: `node${OLDEST_NODE}`,
     external,
     // Becomes require, which is there however a bundle is loaded, and reads JSON too.
     supported: { "dynamic-import": false },
@@ -115,12 +117,20 @@ function compiledBundle(name) {
   throw Object.assign(new Error(message), { stack: message });
 }
 
+/** An older Node would stop somewhere in a bundle, at the first syntax or method that it lacks. */
+function requireNode() {
+  if (parseInt(process.versions.node) >= OLDEST_NODE) return;
+  const message = `Node ${process.versions.node} is too old for p2p-fleet; install Node ${OLDEST_NODE} or newer`;
+  throw Object.assign(new Error(message), { stack: message });
+}
+
 /**
  * @param {string} entry path of the entry point, relative to the project
  * @param {string[]} external packages that stay outside, for a program of the tests or benchmarks
  * @returns {string} path of the bundle
  */
 function bundle(entry, external = ENTRY_POINTS[entry] ?? []) {
+  requireNode();
   const name = bundleName(entry);
   if (isInstalled) return compiledBundle(name);
   // Bundles from `npm ci` are used by all users, also without write access.

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { until } from "../../../lab/fleet/until";
+import { engines } from "../../../package.json";
 
 function livingChildren(parent: number | undefined): string[] {
   const rows = execFileSync("ps", ["-A", "-o", "ppid,stat,comm"], { encoding: "utf8" }).split("\n");
@@ -23,6 +24,15 @@ it.each(["bin/fleet.js", "bin/program.js", "policy/index.js", "lab/bin/pulumi"])
     expect(String(stderr)).not.toMatch(/^ +at /m);
   },
 );
+
+it.each(["bin/fleet.js", "bin/program.js"])("%s refuses a Node that is too old", (entry) => {
+  const oldest = parseInt(engines.node.replace(">=", ""));
+  const script = `Object.defineProperty(process.versions, "node", { value: "${oldest - 1}.9.0" });
+    require("./${entry}");`;
+  const { status, stderr } = spawnSync(process.execPath, ["-e", script], { cwd: projectRoot() });
+  expect([status, String(stderr)]).toEqual([1, expect.stringContaining(`install Node ${oldest}`)]);
+  expect(String(stderr)).not.toMatch(/^ +at /m);
+});
 
 it("ends the bundler's process while the command goes on", async () => {
   const script = `process.stdout.write(require("./bin/runtime/bundle.js").bundle("components/host/digest.ts"));
