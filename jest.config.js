@@ -24,7 +24,7 @@ const projects = Object.entries(TIERS).map(([displayName, testRegex], index) => 
   transform: {
     [`\\.ts$|^(${ES_MODULES.join("|")})(?!node_modules/).+\\.js$`]: [
       "@swc/jest",
-      { jsc: { parser: { syntax: "typescript" }, target: "es2024" } },
+      { jsc: { parser: { syntax: "typescript" }, target: "esnext" } },
     ],
   },
   transformIgnorePatterns: [],

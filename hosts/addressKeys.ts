@@ -11,9 +11,8 @@ const entriesOf = (value: unknown): [string | number, unknown][] => {
 
 /** Returns a pattern that matches the address, but not as a part of a longer name or address. */
 function patternOf(address: string): RegExp {
-  const text = address.replace(/[^\w]/g, "\\$&");
   const continuation = address.includes(":") ? "[\\w:]" : "[\\w-]|\\.\\w";
-  return new RegExp(`(?<![\\w.-])${text}(?!${continuation})`, "i");
+  return new RegExp(`(?<![\\w.-])${RegExp.escape(address)}(?!${continuation})`, "i");
 }
 
 /** Returns the key path of every string that matches the pattern. Notes are free text, so they are skipped. */

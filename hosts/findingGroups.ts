@@ -28,8 +28,7 @@ export function groupFindings(
   for (const finding of findings) {
     const host = hostOf(finding);
     const key = JSON.stringify([groupKeyOf(finding), host === undefined ? finding.path : null]);
-    const group = groups.get(key) ?? { finding, hosts: new Set<string>() };
-    groups.set(key, group);
+    const group = groups.getOrInsert(key, { finding, hosts: new Set() });
     if (host !== undefined) group.hosts.add(host);
   }
   return [...groups.values()].map(({ finding, hosts }) => ({ finding, hosts: [...hosts] }));

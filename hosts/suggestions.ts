@@ -24,7 +24,7 @@ export function findNearIn(known: Iterable<string>): FindNear {
   let comparisons = 0;
   const find = (word: string): string | undefined => {
     if (word.length > MAX_WORD_LENGTH) return undefined;
-    byLength ??= groupByLength(known);
+    byLength ??= Map.groupBy(known, ({ length }) => length);
     const wanted = word.toLowerCase();
     let best: string | undefined;
     let bestDistance = Math.max(1, Math.min(MAX_DISTANCE, Math.floor(word.length / 3))) + 1;
@@ -46,10 +46,7 @@ export function findNearIn(known: Iterable<string>): FindNear {
   };
   // Cached, because hosts often have the same mistakes.
   const cache = new Map<string, string | undefined>();
-  return (word) => {
-    if (!cache.has(word)) cache.set(word, find(word));
-    return cache.get(word);
-  };
+  return (word) => cache.getOrInsertComputed(word, find);
 }
 
 /** Returns a function that suggests one of the known names for a misspelt one. */
@@ -60,14 +57,4 @@ export function suggestFrom(known: Iterable<string>): Suggest {
 
 export function didYouMean(name: string | undefined): { hint?: string } {
   return name === undefined ? {} : { hint: `Did you mean ${quote(name)}?` };
-}
-
-function groupByLength(words: Iterable<string>): Map<number, string[]> {
-  const groups = new Map<number, string[]>();
-  for (const word of words) {
-    const group = groups.get(word.length);
-    if (group) group.push(word);
-    else groups.set(word.length, [word]);
-  }
-  return groups;
 }

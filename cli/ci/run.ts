@@ -1,6 +1,6 @@
 /** Runs a preview in CI, and posts the result in the pull request or the issue. */
 
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
@@ -182,8 +182,8 @@ async function preview(args: readonly string[], stack: string): Promise<PreviewR
   let output = "";
   const log = new JobLog((text) => (output = (output + text).slice(-KEPT)));
   const words = ["preview", "--suppress-outputs", "--non-interactive", "--color", "never"];
-  const folder = mkdtempSync(join(tmpdir(), "fleet-ci-"));
-  const record = join(folder, "events.json");
+  using folder = mkdtempDisposableSync(join(tmpdir(), "fleet-ci-"));
+  const record = join(folder.path, "events.json");
   const recording = recordTo(record);
   try {
     const pulumi = choosePulumi();
@@ -212,8 +212,6 @@ async function preview(args: readonly string[], stack: string): Promise<PreviewR
     const message = forReaders(`fleet: ${error.message}${error.hint ? `\n  ${error.hint}` : ""}\n`);
     process.stderr.write(message);
     return { stack, code: 2, recap: null, output: message };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
   }
 }
 

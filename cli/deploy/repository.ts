@@ -37,7 +37,7 @@ export async function withTarget<T>(
   if (ref !== undefined && !/^[^-^\s]\S*$/.test(ref))
     throw new UsageError(`expected a branch, a tag or a commit's ID, got ${JSON.stringify(ref)}`);
   const { text, logins } = splitLogins(encodeLogin(address));
-  const clone = new Clone(text, logins[0], gitOnTerminal);
+  using clone = new Clone(text, logins[0], gitOnTerminal);
   try {
     const failure = await clone.create();
     if (failure === undefined) {
@@ -62,8 +62,6 @@ export async function withTarget<T>(
       withoutTokens(error.message, tokensIn(text, logins.length > 0)),
       error.hint,
     );
-  } finally {
-    clone.remove();
   }
 }
 

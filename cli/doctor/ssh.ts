@@ -56,7 +56,7 @@ async function checkKeys(hosts: Hosts): Promise<Check[]> {
   const users = new Map<string | null, Set<string>>();
   for (const [name, connection] of hosts)
     for (const { keyPath } of connection.jump ? [connection, connection.jump] : [connection])
-      users.set(keyPath, (users.get(keyPath) ?? new Set<string>()).add(name));
+      users.getOrInsert(keyPath, new Set()).add(name);
   const credentials = new Credentials();
   const checks = [...users].map(async ([keyPath, names]) => {
     const whose = `for ${hostList([...names], SHOWN_HOSTS)}`;

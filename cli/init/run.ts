@@ -222,7 +222,7 @@ async function firstHosts(
 /** Asks for a file to import the hosts from. Without a terminal, the answer is empty. */
 async function askForHosts({ yes, json }: InitOptions): Promise<string> {
   if (yes || json || !process.stdin.isTTY || !process.stderr.isTTY) return "";
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
   try {
     const reply = await terminal.question(
       "An Ansible inventory or ssh_config to import the hosts from (Enter: an example): ",
@@ -233,8 +233,6 @@ async function askForHosts({ yes, json }: InitOptions): Promise<string> {
     // Ctrl-C or Ctrl-D instead of an answer. Nothing has been written yet.
     process.stderr.write("\n");
     throw new UsageError("nothing is written");
-  } finally {
-    terminal.close();
   }
 }
 

@@ -6,7 +6,7 @@
  * Rules: components/features/repair/README.md
  */
 
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type PassResult } from "../../components/features/repair/state";
@@ -76,28 +76,24 @@ export async function runUnattended(
     PASS_MESSAGE,
     ...(command.endsWith(LAB_LAUNCHER) ? [] : FLEET_ONLY),
   ];
-  const folder = mkdtempSync(join(tmpdir(), "fleet-repair-"));
-  const file = join(folder, "result.json");
+  using folder = mkdtempDisposableSync(join(tmpdir(), "fleet-repair-"));
+  const file = join(folder.path, "result.json");
   const chunks: Buffer[] = [];
-  try {
-    const { code, recap } = await recapOf(COMMANDS[kind][0], (forRecap) =>
-      foreground(argv, {
-        env: {
-          ...upEnvironment(stack),
-          ...engineEnvironment(argv.slice(1)),
-          ...engineSettings(stack),
-          ...env,
-          ...forRecap,
-          [REPAIR_VARIABLE]: file,
-          ...(kind === "lockTest" && { [LOCK_TEST_VARIABLE]: "true" }),
-        },
-        isPulumi: true,
-        print: (_, text) => chunks.push(text),
-      }),
-    );
-    const result = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as PassResult) : null;
-    return { code, output: Buffer.concat(chunks).toString(), recap, result };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  const { code, recap } = await recapOf(COMMANDS[kind][0], (forRecap) =>
+    foreground(argv, {
+      env: {
+        ...upEnvironment(stack),
+        ...engineEnvironment(argv.slice(1)),
+        ...engineSettings(stack),
+        ...env,
+        ...forRecap,
+        [REPAIR_VARIABLE]: file,
+        ...(kind === "lockTest" && { [LOCK_TEST_VARIABLE]: "true" }),
+      },
+      isPulumi: true,
+      print: (_, text) => chunks.push(text),
+    }),
+  );
+  const result = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as PassResult) : null;
+  return { code, output: Buffer.concat(chunks).toString(), recap, result };
 }

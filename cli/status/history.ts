@@ -132,9 +132,9 @@ export function stretches(series: Series, start: number, end: number, step: numb
   const at = new Map<number, Map<string, string>>();
   for (const { metric, values } of series)
     for (const [time, value] of values) {
-      const known = at.get(time) ?? new Map<string, string>();
+      const known = at.getOrInsertComputed(time, () => new Map());
       const name = metric["__name__"] ?? "";
-      at.set(time, known.set(name, name.endsWith("_info") ? (metric["error"] ?? "") : value));
+      known.set(name, name.endsWith("_info") ? (metric["error"] ?? "") : value);
     }
   const found: Stretch[] = [];
   for (let time = start; time <= end; time += step) {

@@ -215,8 +215,7 @@ function thinPaths(hosts: readonly HostStatus[]): string {
     ({ paths, selfManaged }) => !selfManaged && (paths === null || paths.verdict === "unknown"),
   );
   const failures = new Map<string, string[]>();
-  for (const { host, paths } of last)
-    failures.set(lastOf(paths), [...(failures.get(lastOf(paths)) ?? []), host]);
+  for (const { host, paths } of last) failures.getOrInsert(lastOf(paths), []).push(host);
   const parts = [
     ...(cutOff.length > 0 ? [`${names(cutOff)} cannot reach enough voters`] : []),
     ...[...failures].map(

@@ -30,7 +30,7 @@ export function unenforced(
         ? "systemd has no cgroup controller for that"
         : "supervisord cannot enforce limits; set them on the container";
     const text = `p2p:limits (${keys.join(", ")}) is not enforced: ${why}`;
-    hosts.set(text, [...(hosts.get(text) ?? []), name]);
+    hosts.getOrInsert(text, []).push(name);
   }
   return hosts;
 }

@@ -98,7 +98,7 @@ export class Clone {
     return failure === undefined ? output : undefined;
   }
 
-  remove(): void {
+  [Symbol.dispose](): void {
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
   }
 
@@ -114,13 +114,9 @@ export class Clone {
 /** Returns true only if this machine can read the repository without a question, and the commit is not there. */
 export async function lacksCommit(url: string, commit: string, login?: UrlLogin): Promise<boolean> {
   const deadline = AbortSignal.timeout(CHECK_SECONDS * 1000);
-  const clone = new Clone(url, login, unattendedGit(deadline));
-  try {
-    if ((await clone.advertises(commit)) || (await clone.create()) !== undefined) return false;
-    return (await clone.commitOf(commit)) === undefined && !deadline.aborted;
-  } finally {
-    clone.remove();
-  }
+  using clone = new Clone(url, login, unattendedGit(deadline));
+  if ((await clone.advertises(commit)) || (await clone.create()) !== undefined) return false;
+  return (await clone.commitOf(commit)) === undefined && !deadline.aborted;
 }
 
 /**
@@ -133,29 +129,25 @@ export async function commitsGained(
   candidates: readonly string[],
   login?: UrlLogin,
 ): Promise<string[] | undefined> {
-  const clone = new Clone(url, login, unattendedGit(AbortSignal.timeout(CHECK_SECONDS * 1000)));
+  using clone = new Clone(url, login, unattendedGit(AbortSignal.timeout(CHECK_SECONDS * 1000)));
   const contains = async (commit: string, other: string) =>
     (await clone.log(commit, other))?.length === 0;
-  try {
-    if ((await clone.create()) !== undefined || (await clone.commitOf(to)) === undefined)
-      return undefined;
-    const gained: string[] = [];
-    for (const one of candidates)
-      if ((await contains(to, one)) && !(await contains(from, one))) gained.push(one);
-    return gained;
-  } finally {
-    clone.remove();
-  }
+  if ((await clone.create()) !== undefined || (await clone.commitOf(to)) === undefined)
+    return undefined;
+  const gained: string[] = [];
+  for (const one of candidates)
+    if ((await contains(to, one)) && !(await contains(from, one))) gained.push(one);
+  return gained;
 }
 
 /** Returns the commit's `git ls-tree`, or undefined if this machine cannot read it without a question. */
-export function listFiles(
+export async function listFiles(
   url: string,
   commit: string,
   login?: UrlLogin,
 ): Promise<string | undefined> {
-  const clone = new Clone(url, login, unattendedGit(AbortSignal.timeout(CHECK_SECONDS * 1000)));
-  return clone.list(commit).finally(() => clone.remove());
+  using clone = new Clone(url, login, unattendedGit(AbortSignal.timeout(CHECK_SECONDS * 1000)));
+  return await clone.list(commit);
 }
 
 const NO_QUESTIONS = {

@@ -4,11 +4,7 @@ export function groupBy<T, R>(
   key: (item: T) => string,
   make: (first: readonly [T], members: readonly T[]) => R,
 ): R[] {
-  const groups = new Map<string, [T, ...T[]]>();
-  for (const item of items) {
-    const group = groups.get(key(item));
-    if (group) group.push(item);
-    else groups.set(key(item), [item]);
-  }
-  return [...groups.values()].map((members) => make([members[0]], members));
+  return Array.from(Map.groupBy(items, key).values(), (members) =>
+    make([members[0] as T], members),
+  );
 }

@@ -18,8 +18,7 @@ export class Gateways {
   /** Runs `dial` when no other dial of the same gateway is in progress. */
   async enter<T>(gateway: string, dial: () => Promise<T>): Promise<T> {
     const before = this.#last.get(gateway);
-    let leave: () => void = () => undefined;
-    const left = new Promise<void>((resolve) => (leave = resolve));
+    const { promise: left, resolve: leave } = Promise.withResolvers<void>();
     this.#last.set(gateway, left);
     try {
       if (before) {

@@ -13,11 +13,7 @@ export function deviceName(node: string, fleetId?: FleetId): string {
 
 /** Maps each device name that several deployed hosts would share to those hosts. */
 export function alikeDevices(plan: FleetPlan): Map<string, DeployHostPlan[]> {
-  const byName = new Map<string, DeployHostPlan[]>();
-  for (const host of plan.hosts.values()) {
-    if (host.action !== "deploy") continue;
-    const name = deviceName(host.name, plan.fleetId);
-    byName.set(name, [...(byName.get(name) ?? []), host]);
-  }
+  const deployed = plan.hosts.values().filter((host) => host.action === "deploy");
+  const byName = Map.groupBy(deployed, ({ name }) => deviceName(name, plan.fleetId));
   return new Map([...byName].filter(([, hosts]) => hosts.length > 1));
 }

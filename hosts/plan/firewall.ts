@@ -127,13 +127,11 @@ const sourcesCache = new WeakMap<FleetPlan, ReadonlyMap<string, readonly string[
  * all others.
  */
 export function sourcesIn(plan: FleetPlan): ReadonlyMap<string, readonly string[]> {
-  const cached = sourcesCache.get(plan);
-  if (cached) return cached;
-  const deployed = deployedOf(plan);
-  const gateways = gatewaysOf(deployed);
-  const found = new Map(deployed.map((host) => [host.name, sourcesOf(host, gateways)]));
-  sourcesCache.set(plan, found);
-  return found;
+  return sourcesCache.getOrInsertComputed(plan, () => {
+    const deployed = deployedOf(plan);
+    const gateways = gatewaysOf(deployed);
+    return new Map(deployed.map((host) => [host.name, sourcesOf(host, gateways)]));
+  });
 }
 
 /** Returns the SSH addresses that several hosts share. */

@@ -190,12 +190,7 @@ function freeNumber(name: string, taken: ReadonlySet<number>): number {
 
 /** Groups the claims by value, and returns the groups that have more than one claim. */
 function conflictingGroups(claims: readonly Claim[]): Claim[][] {
-  const byValue = new Map<string, Claim[]>();
-  for (const claim of claims) {
-    const group = byValue.get(claim.value);
-    if (group) group.push(claim);
-    else byValue.set(claim.value, [claim]);
-  }
+  const byValue = Map.groupBy(claims, ({ value }) => value);
   return [...byValue.values()].filter((group) => group.length > 1).map(sortedByName);
 }
 

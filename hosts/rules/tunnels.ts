@@ -30,7 +30,7 @@ export function tunnelRules(plan: FleetPlan, naming: TunnelNaming | undefined): 
         hint,
       });
     } else {
-      byName.set(hostname, [...(byName.get(hostname) ?? []), host]);
+      byName.getOrInsert(hostname, []).push(host);
     }
   }
   const entry = entryHostname(naming);

@@ -25,9 +25,7 @@ type PositionOf = (node: string) => Path;
  */
 function voterPositions(fleet: CheckedInventory): PositionOf {
   const first = new Map<string, number>();
-  for (const { node, index } of fleet.voters ?? []) {
-    if (!first.has(node)) first.set(node, index);
-  }
+  for (const { node, index } of fleet.voters ?? []) first.getOrInsert(node, index);
   return (node) => {
     const index = first.get(node);
     return index === undefined ? ["hosts", node, "p2p_voter"] : ["p2p_voters", index];

@@ -67,7 +67,7 @@ export function readCheckout(path: string): Checkout {
     const stats = fs.lstatSync(join(folder, entry));
     const reason = whyLeftOut(folder, entry, stats);
     if (reason !== null) {
-      leftOut.set(reason, [...(leftOut.get(reason) ?? []), entry]);
+      leftOut.getOrInsert(reason, []).push(entry);
       return 0;
     }
     entries.push(entry);

@@ -2,7 +2,9 @@ import { ask } from "../../cli/shared/hostKeys/pinKeys";
 
 const question = jest.fn<Promise<string>, [string]>();
 const close = jest.fn();
-jest.mock("node:readline/promises", () => ({ createInterface: () => ({ question, close }) }));
+jest.mock("node:readline/promises", () => ({
+  createInterface: () => ({ question, [Symbol.dispose]: close }),
+}));
 
 describe("the question of fleet trust", () => {
   const before = [process.stdin.isTTY, process.stderr.isTTY] as const;

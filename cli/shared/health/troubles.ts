@@ -167,14 +167,14 @@ function describeHang({ work, pendingSwitch }: HostStatus, facts: Facts | undefi
 
 /** Finds which of the troubles explains another. */
 class Causes {
-  private readonly byHost = new Map<string | null, FleetTrouble[]>();
+  private readonly byHost: ReadonlyMap<string | null, FleetTrouble[]>;
   private readonly hosts: ReadonlyMap<string | null, HostStatus>;
   private readonly leader: string | undefined;
   /** If no daemon runs, none can hear a self-managed host. This is then the trouble of the first of them. */
   private readonly missingWitness: FleetTrouble | undefined;
 
   constructor(all: readonly FleetTrouble[], { hosts, leader }: HostsStatus) {
-    for (const one of all) this.byHost.set(one.host, [...(this.byHost.get(one.host) ?? []), one]);
+    this.byHost = Map.groupBy(all, ({ host }) => host);
     this.hosts = new Map(hosts.map((one) => [one.host, one]));
     this.leader = leader?.leaders[0] ?? leader?.planned ?? undefined;
     const managed = hosts.filter(({ selfManaged }) => !selfManaged);

@@ -33,9 +33,7 @@ export class AnsibleInventory {
 
   /** Returns a group, which is created on first use. */
   group(name: string): Group {
-    const group = this.groups.get(name) ?? { name, parents: new Set(), vars: {}, priority: 1 };
-    this.groups.set(name, group);
-    return group;
+    return this.groups.getOrInsert(name, { name, parents: new Set(), vars: {}, priority: 1 });
   }
 
   setVariables(name: string, variables: Variables): void {

@@ -1,6 +1,6 @@
 /** Runs the Pulumi program without its list of outputs, and returns the recap to be printed last. */
 
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { engineEnvironment } from "../../../components/fleet/common/engineCommand";
@@ -107,19 +107,15 @@ async function recapsOf(
   kinds: readonly RunKind[],
   run: (environment: Record<string, string>) => Promise<number>,
 ): Promise<{ readonly code: number; readonly recaps: Recaps }> {
-  const folder = mkdtempSync(join(tmpdir(), "fleet-run-"));
-  const fileOf = (kind: RunKind): string => join(folder, `${kind}.json`);
-  try {
-    const code = await run(
-      Object.fromEntries(kinds.map((kind) => [recapVariable(kind), fileOf(kind)])),
-    );
-    const recaps: Recaps = {};
-    for (const kind of kinds.filter((one) => existsSync(fileOf(one))))
-      recaps[kind] = JSON.parse(readFileSync(fileOf(kind), "utf8")) as Recap;
-    return { code, recaps };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), "fleet-run-"));
+  const fileOf = (kind: RunKind): string => join(folder.path, `${kind}.json`);
+  const code = await run(
+    Object.fromEntries(kinds.map((kind) => [recapVariable(kind), fileOf(kind)])),
+  );
+  const recaps: Recaps = {};
+  for (const kind of kinds.filter((one) => existsSync(fileOf(one))))
+    recaps[kind] = JSON.parse(readFileSync(fileOf(kind), "utf8")) as Recap;
+  return { code, recaps };
 }
 
 function isAsked([kind, ...args]: readonly string[]): boolean {

@@ -1,6 +1,6 @@
 /** Shows the progress of `fleet up` in the terminal's last row, while Pulumi draws its table above it, or else in lines. */
 
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hasSwitch, parseArguments } from "../../../components/fleet/common/pulumiArguments";
@@ -45,8 +45,8 @@ export async function withProgress<T>(
   onInterrupt?: (interruption: Interruption) => void,
   otherwise?: string,
 ): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), "fleet-progress-"));
-  const file = join(folder, "progress.json");
+  using folder = mkdtempDisposableSync(join(tmpdir(), "fleet-progress-"));
+  const file = join(folder.path, "progress.json");
   const terminal = display === "lines" ? null : display;
   let isShown = false;
   const draw = (text: string): void => {
@@ -85,7 +85,6 @@ export async function withProgress<T>(
     const interruption =
       display === "lines" ? atSignal && (reported ?? atSignal) : (reported ?? atSignal);
     if (interruption) onInterrupt?.(interruption);
-    rmSync(folder, { recursive: true, force: true });
   }
 }
 

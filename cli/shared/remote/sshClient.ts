@@ -1,6 +1,6 @@
 /** Connects to one host with the system's ssh client, which supports terminals, agents and jump hosts. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { boundToLogin } from "../../../components/host/operatorText";
@@ -23,13 +23,16 @@ export async function runSsh(
   output?: RemoteOutput,
 ): Promise<number> {
   const { jump } = connection;
-  const folder = mkdtempSync(join(tmpdir(), "fleet-ssh-"));
+  using folder = mkdtempDisposableSync(join(tmpdir(), "fleet-ssh-"));
   try {
     const route = {
-      ...(await withUsableKey(connection, join(folder, "host"))),
-      jump: jump && (await withUsableKey(jump, join(folder, "jump"))),
+      ...(await withUsableKey(connection, join(folder.path, "host"))),
+      jump: jump && (await withUsableKey(jump, join(folder.path, "jump"))),
     };
-    const [configFile, knownHostsFile] = [join(folder, "config"), join(folder, "known_hosts")];
+    const [configFile, knownHostsFile] = [
+      join(folder.path, "config"),
+      join(folder.path, "known_hosts"),
+    ];
     const { alias, config, knownHosts } = renderSshFiles(name, route, knownHostsFile);
     writeFileSync(configFile, config, { mode: 0o600 });
     writeFileSync(knownHostsFile, knownHosts, { mode: 0o600 });
@@ -39,8 +42,6 @@ export async function runSsh(
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
     throw new UsageError("there is no ssh client here", "install one: apt install openssh-client");
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
   }
 }
 

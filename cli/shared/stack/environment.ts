@@ -2,7 +2,7 @@
  * Reads a stack that imports Pulumi ESC environments. The Pulumi CLI opens them, and merges them with the stack's file.
  */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as z from "zod";
@@ -80,16 +80,12 @@ const mayBeMapping = (key: string): boolean =>
  * stops. `config get` prints the errors, but only after a value, so it gets a file that has one.
  */
 function requireValid(stack: string, file: Record<string, unknown>): void {
-  const folder = mkdtempSync(join(tmpdir(), "fleet-"));
-  try {
-    const copy = join(folder, "stack.json");
-    writeFileSync(copy, JSON.stringify({ ...file, config: { "fleet:any": "value" } }));
-    const printed = ask(stack, "get", "fleet:any", "--open", "--config-file", copy);
-    const [, errors] = printed.split("Environment diagnostics:");
-    if (errors !== undefined) throw new UsageError(errors.trim().replace(/\s+/g, " "));
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), "fleet-"));
+  const copy = join(folder.path, "stack.json");
+  writeFileSync(copy, JSON.stringify({ ...file, config: { "fleet:any": "value" } }));
+  const printed = ask(stack, "get", "fleet:any", "--open", "--config-file", copy);
+  const [, errors] = printed.split("Environment diagnostics:");
+  if (errors !== undefined) throw new UsageError(errors.trim().replace(/\s+/g, " "));
 }
 
 type Rows = ReadonlyMap<string, string>;

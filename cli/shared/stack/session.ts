@@ -64,7 +64,7 @@ export async function askIfLocked(output: string, isNew = false): Promise<boolea
 
 export async function askForPassphrase(isNew: boolean): Promise<string> {
   const hidden = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const terminal = createInterface({ input: process.stdin, output: hidden, terminal: true });
+  using terminal = createInterface({ input: process.stdin, output: hidden, terminal: true });
   const ask = (question: string): Promise<string> => {
     process.stderr.write(question);
     return terminal.question("").finally(() => process.stderr.write("\n"));
@@ -77,7 +77,5 @@ export async function askForPassphrase(isNew: boolean): Promise<string> {
   } catch (error) {
     if ((error as Error).name === "AbortError") throw new UsageError("nothing is set");
     throw error;
-  } finally {
-    terminal.close();
   }
 }

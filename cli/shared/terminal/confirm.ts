@@ -36,14 +36,12 @@ export async function confirm(
   question: string,
   input: NodeJS.ReadStream = process.stdin,
 ): Promise<boolean> {
-  const terminal = createInterface({ input, output: process.stderr });
+  using terminal = createInterface({ input, output: process.stderr });
   try {
     return /^y(es)?$/i.test((await terminal.question(`${question} [y/N] `)).trim());
   } catch (error) {
     if ((error as Error).name !== "AbortError") throw error;
     process.stderr.write("\n");
     return false;
-  } finally {
-    terminal.close();
   }
 }

@@ -1,6 +1,6 @@
 /** Passes the digests of a plan's inputs from the preview to the update, through a private folder of the `fleet` command. */
 
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { shortDigest } from "../../host/digest";
@@ -22,13 +22,12 @@ export interface Shown {
 
 /** Runs previews and updates, of which each update is bound to the inputs of the preview before it. */
 export async function withShownInputs<T>(work: () => Promise<T>): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), "fleet-shown-"));
-  process.env[FOLDER_VARIABLE] = folder;
+  using folder = mkdtempDisposableSync(join(tmpdir(), "fleet-shown-"));
+  process.env[FOLDER_VARIABLE] = folder.path;
   try {
     return await work();
   } finally {
     delete process.env[FOLDER_VARIABLE];
-    rmSync(folder, { recursive: true, force: true });
   }
 }
 

@@ -23,8 +23,10 @@ export function meaningOf(copy: string): PlainMapping {
     maxAliasCount: -1,
     logLevel: "silent",
   } as const;
-  if (!meanings.has(copy)) meanings.set(copy, Object(parse(copy, revive, options)) as PlainMapping);
-  return meanings.get(copy) ?? {};
+  return meanings.getOrInsertComputed(
+    copy,
+    () => Object(parse(copy, revive, options)) as PlainMapping,
+  );
 }
 
 /** Returns whether the team has edited a host's entry, or this key of it. */

@@ -31,9 +31,7 @@ export function faultyCode(checkouts: Checkouts): FaultyCode[] {
   for (const [host, { commit, faults }] of [...checkouts].sort(([a], [b]) => (a < b ? -1 : 1))) {
     if (faults.length === 0) continue;
     const key = JSON.stringify([commit, faults]);
-    const group = groups.get(key) ?? { commit, faults, hosts: [] };
-    group.hosts.push(host);
-    groups.set(key, group);
+    groups.getOrInsert(key, { commit, faults, hosts: [] }).hosts.push(host);
   }
   return [...groups.values()];
 }

@@ -26,7 +26,7 @@ export function otherTailnetWarnings(
     if (device?.backend !== "Running" || !device.name || !device.nodeId) continue;
     const tailnet = tailnetOf(device.name);
     if (tailnet === "" || ids.has(device.nodeId) || ours.includes(tailnet)) continue;
-    found.set(tailnet, [...(found.get(tailnet) ?? []), host]);
+    found.getOrInsert(tailnet, []).push(host);
   }
   const which = ours.length === 0 ? "which has no device" : ours.join(", ");
   return [...found].map(

@@ -11,7 +11,7 @@ export function sharedDeviceWarnings(hosts: ReadonlyMap<string, Facts | undefine
   const found = new Map<string, string[]>();
   for (const [host, facts] of hosts) {
     const id = facts?.tailnet?.backend === "Running" ? facts.tailnet.nodeId : null;
-    if (id !== null) found.set(id, [...(found.get(id) ?? []), host]);
+    if (id !== null) found.getOrInsert(id, []).push(host);
   }
   return [...found.values()]
     .filter((names) => names.length > 1)

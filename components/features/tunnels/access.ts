@@ -32,7 +32,7 @@ export function groupNames(names: readonly string[], previous: Groups): Record<s
   let number = 1;
   for (const name of [...wanted].filter((candidate) => !placed.has(candidate)).sort()) {
     while ((groups.get(number)?.length ?? 0) >= DOMAINS_PER_APPLICATION) number += 1;
-    groups.set(number, [...(groups.get(number) ?? []), name]);
+    groups.getOrInsert(number, []).push(name);
   }
   return Object.fromEntries(
     [...groups].sort(([a], [b]) => a - b).map(([key, members]) => [String(key), members.sort()]),

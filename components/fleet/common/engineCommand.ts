@@ -117,9 +117,9 @@ export function isLeftOutBy(selection: Selection | undefined, urn: string): bool
 
 /** As in Pulumi, `**` matches anything, and `*` anything but a colon. */
 export function urnPattern(glob: string): RegExp {
-  const source = glob
-    .replace(/[.+?^${}()|[\]\\]/g, "\\$&")
-    .replace(/\*\*?/g, (stars) => (stars === "*" ? "[^:]*" : ".*"));
+  const source = glob.replace(/\*\*?|[^*]+/g, (part) =>
+    part === "**" ? ".*" : part === "*" ? "[^:]*" : RegExp.escape(part),
+  );
   return new RegExp(`^${source}$`);
 }
 

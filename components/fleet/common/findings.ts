@@ -70,11 +70,7 @@ export function findingRemarks(
 
 /** Returns one line for each group, and one for the rest of a rule. `fleet check` shows all. */
 export function summarizeFindings(findings: readonly Finding[], file: string): string[] {
-  const byRule = new Map<Finding["code"], FindingGroup[]>();
-  for (const group of groupFindings(findings)) {
-    const { code } = group.finding;
-    byRule.set(code, [...(byRule.get(code) ?? []), group]);
-  }
+  const byRule = Map.groupBy(groupFindings(findings), ({ finding }) => finding.code);
   return [...byRule].flatMap(([code, groups]) => {
     // Each clone of one disk has a warning of its own about their host key, and all of them say the same.
     const isPerClone = code === "duplicate-host-key";

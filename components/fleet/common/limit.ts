@@ -11,9 +11,9 @@ export function uselessPatterns(patterns: readonly string[], names: readonly str
 
 function toRegExp(pattern: string): RegExp {
   const text = pattern
-    .replace(/[.+^${}()|[\]\\]/g, "\\$&")
-    .replace(/\*/g, ".*")
-    .replace(/\?/g, ".");
+    .replace(/[^*?]+/g, RegExp.escape)
+    .replaceAll("?", ".")
+    .replaceAll("*", ".*");
   return new RegExp(`^${text}$`);
 }
 

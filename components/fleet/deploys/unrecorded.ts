@@ -35,10 +35,12 @@ export function unrecordedChanges(
     const entry = isUndone ? left && !left.deploy && before : previous && !deploy && last;
     if (!entry) continue;
     const run = entry.run ?? entry.at;
-    if (!starts.has(run)) starts.set(run, idAfter(undefined, run.includes("T") ? run : entry.at));
+    const id = starts.getOrInsertComputed(run, () =>
+      idAfter(undefined, run.includes("T") ? run : entry.at),
+    );
     const now = runningCommit(facts);
     const [from, to] = isUndone ? [now, left?.commit ?? now] : [previous?.commit ?? now, now];
-    changes.set(host, { id: starts.get(run) ?? "", operator: entry.operator, from, to, isUndone });
+    changes.set(host, { id, operator: entry.operator, from, to, isUndone });
   }
   return changes;
 }

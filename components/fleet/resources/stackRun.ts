@@ -73,10 +73,8 @@ export function stackName(): string {
  * that is only read.
  */
 export function referenceTo(stack: string): pulumi.StackReference {
-  const { references } = stackRun();
-  const reference = references.get(stack) ?? new pulumi.StackReference(fullStackName(stack));
-  references.set(stack, reference);
-  return reference;
+  const create = () => new pulumi.StackReference(fullStackName(stack));
+  return stackRun().references.getOrInsertComputed(stack, create);
 }
 
 /** Returns the stack's state from before this run. It is read only once. */

@@ -137,9 +137,7 @@ const ofRun = new WeakMap<object, Steps>();
  * Returns the run's `Steps`. All fleets of a run share it, because they share the engine's slots and the hook's name.
  */
 export function steps(): Steps {
-  const known = ofRun.get(stackRun()) ?? new Steps();
-  ofRun.set(stackRun(), known);
-  return known;
+  return ofRun.getOrInsertComputed(stackRun(), () => new Steps());
 }
 
 /** Returns the run's `Steps` if it exists already, and registers no hook. */

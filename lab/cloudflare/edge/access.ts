@@ -21,10 +21,11 @@ function matches(pattern: string, host: string, path: string): boolean {
   const slash = pattern.indexOf("/");
   const [hostPart, pathPart] =
     slash < 0 ? [pattern, ""] : [pattern.slice(0, slash), pattern.slice(slash)];
-  const quote = (text: string): string => text.replace(/[.+?^${}()|[\]\\]/g, "\\$&");
-  const isHost = new RegExp(`^${quote(hostPart).replace(/\*/g, "[^.]*")}$`, "i").test(host);
+  const glob = (text: string, star: string): string =>
+    text.split("*").map(RegExp.escape).join(star);
+  const isHost = new RegExp(`^${glob(hostPart, "[^.]*")}$`, "i").test(host);
   if (!isHost || pathPart === "" || pathPart === "/") return isHost;
-  return new RegExp(`^${quote(pathPart).replace(/\*/g, ".*")}(/|$)`).test(path);
+  return new RegExp(`^${glob(pathPart, ".*")}(/|$)`).test(path);
 }
 
 /** The application that protects a path: the most specific match. */

@@ -71,12 +71,11 @@ export class Masker {
         continue;
       }
       const beginning = form.slice(0, BEGINNING);
-      const others = this.long.get(beginning) ?? [];
+      const others = this.long.getOrInsert(beginning, []);
       if (others.includes(form)) continue;
       // Longest first: a secret that starts like another would otherwise leave its rest unmasked.
       const place = others.findIndex((other) => other.length < form.length);
       others.splice(place < 0 ? others.length : place, 0, form);
-      this.long.set(beginning, others);
     }
   }
 }

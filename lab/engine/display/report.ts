@@ -23,11 +23,9 @@ export function reportLines(
 }
 
 function diagnosticLines(diagnostics: readonly Diagnostic[]): string[] {
-  const byResource = new Map<string, Diagnostic[]>();
-  for (const diagnostic of diagnostics) {
-    const label = diagnostic.urn ? resourceLabel(diagnostic.urn) : "pulumi:pulumi:Stack";
-    byResource.set(label, [...(byResource.get(label) ?? []), diagnostic]);
-  }
+  const byResource = Map.groupBy(diagnostics, ({ urn }) =>
+    urn ? resourceLabel(urn) : "pulumi:pulumi:Stack",
+  );
   if (byResource.size === 0) return [];
   const groups = [...byResource].flatMap(([label, group]) => [
     `  ${label}:`,

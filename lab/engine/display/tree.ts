@@ -92,11 +92,7 @@ export class TreeRenderer implements Renderer {
 /** One line per row, children under their parents. */
 export function treeLines(rows: readonly Row[], now: number, spinner: string): string[] {
   const known = new Set(rows.map((row) => row.urn));
-  const children = new Map<string, Row[]>();
-  for (const row of rows) {
-    const parent = row.parent !== undefined && known.has(row.parent) ? row.parent : "";
-    children.set(parent, [...(children.get(parent) ?? []), row]);
-  }
+  const children = Map.groupBy(rows, ({ parent = "" }) => (known.has(parent) ? parent : ""));
   const lines: string[] = [];
   const visit = (parent: string, prefix: string): void => {
     const list = children.get(parent) ?? [];

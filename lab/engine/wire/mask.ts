@@ -59,15 +59,11 @@ export function createMasker(secrets: Iterable<string>): (text: string) => strin
     }
   }
   // Longest first: a secret that contains another would otherwise leave its rest unmasked.
-  const ordered = [...forms].sort((a, b) => b.length - a.length).map(escapeForRegExp);
+  const ordered = [...forms].sort((a, b) => b.length - a.length).map(RegExp.escape);
   if (ordered.length === 0) return (text) => text;
   // One pass, so that no secret is searched for in the masks of others.
   const any = new RegExp(ordered.join("|"), "g");
   return (text) => text.replace(any, MASK);
-}
-
-function escapeForRegExp(text: string): string {
-  return text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
 }
 
 /** Parts of a longer secret that may be quoted alone: its lines, and its strings if it is JSON. */

@@ -20,10 +20,8 @@ const SHOWN_HOSTS = 6;
 const formats = new Map<string, Intl.NumberFormat>();
 
 function money(amount: number, currency: string): string {
-  const format =
-    formats.get(currency) ?? new Intl.NumberFormat("en", { style: "currency", currency });
-  formats.set(currency, format);
-  return format.format(amount);
+  const create = () => new Intl.NumberFormat("en", { style: "currency", currency });
+  return formats.getOrInsertComputed(currency, create).format(amount);
 }
 
 const countOf = ({ length }: readonly string[]): string =>

@@ -180,7 +180,7 @@ function indexOf<Item>(
 ): (device: Device) => Item[] {
   const index = new Map<string, Item[]>();
   for (const item of items)
-    for (const key of keysOf(item)) if (key) index.set(key, [...(index.get(key) ?? []), item]);
+    for (const key of keysOf(item)) if (key) index.getOrInsert(key, []).push(item);
   return (device) => [idOf(device), ...device.addresses].flatMap((key) => index.get(key) ?? []);
 }
 
