@@ -12,8 +12,8 @@ import { type Deploy } from "../../components/host/facts/deploys";
 import { trainingOf } from "../../components/host/facts/jobs";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../shared/mac/rollback";
-import { deploysIn, refuseIfOvertaken } from "../shared/restarts/fleetDeploys";
 import { interruptibly } from "../shared/restarts/approval";
+import { deploysIn, refuseIfOvertaken } from "../shared/restarts/fleetDeploys";
 import {
   HostSelection,
   partition,
