@@ -46,8 +46,7 @@ def forwarder(check: dict[str, Any] | None) -> dict[str, Any] | None:
 
 def ask_forwarder(port: int, check: dict[str, Any] | None) -> dict[str, Any] | None:
     """Returns the forwarder's report, or None if its version has no /check endpoint."""
-    # Without `all`, a forwarder of 0.13.0 truncates its report.
-    url_path = "/check?all=1&run=" + ((check or {}).get("run") or "")
+    url_path = "/check?run=" + ((check or {}).get("run") or "")
     report = get(port, url_path if check is None else url_path + "&ping=1")
     end = time.monotonic() + PING_SECONDS
     while check is not None and report and report["isPinging"] and time.monotonic() < end:

@@ -53,7 +53,7 @@ def _identity(told: object) -> dict:
     if not isinstance(told, dict) or told.get("mode") in (None, "off"):
         return {}
     refusals = sorted(told.get("refusals") or [], key=lambda refusal: -refusal["count"])
-    return {"identity": dict(told, plain=told.get("plain") or [], refusals=refusals[:16])}
+    return {"identity": dict(told, refusals=refusals[:16])}
 
 
 def admin_ports():

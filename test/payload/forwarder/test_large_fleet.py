@@ -120,7 +120,7 @@ class ThePathCheck(unittest.TestCase):
 
     def test_has_the_keys_that_0_14_0_requires_to_take_a_host_back(self):
         async def ask():
-            return PathCheck(fleet_of(3)).answer(b"/check?all=1")
+            return PathCheck(fleet_of(3)).answer(b"/check")
 
         report = asyncio.run(ask())
         self.assertLessEqual({"peers", "hasAddress", "working", "problems", "relays"}, set(report))
