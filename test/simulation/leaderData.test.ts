@@ -68,23 +68,27 @@ it("is held in every run while something does not fit, until --leave-data", asyn
   expect([fetches.length, flagged()]).toEqual([3, ["h2"]]);
 });
 
-it("leaves both hosts of a held move the rules of their earlier role", async () => {
-  const copiesOf = (name: string) =>
-    (
-      JSON.parse(stack.hosts.host(name).text(RULES) ?? "") as {
-        rules: { name: string; untilMoved?: true }[];
-      }
-    ).rules.flatMap((rule) => (rule.untilMoved ? rule.name : []));
-  stack.settings["ringrift"] = true;
-  fetch = () => NO_ROOM;
-  await stack.up();
-  expect(["h1", "h2", "h3"].map(copiesOf)).toEqual([
-    ["candidates", "games"],
-    ["promoted-models", "training-files"],
-    [],
-  ]);
-  expect(rulesOf("h1")).toMatchObject({ lasting: expect.arrayContaining([ELO]) as unknown });
-});
+it.each(["kept", "lost"])(
+  "leaves both hosts of a held move their rules, with a %s state",
+  async (state) => {
+    const copiesOf = (name: string) =>
+      (
+        JSON.parse(stack.hosts.host(name).text(RULES) ?? "") as {
+          rules: { name: string; untilMoved?: true }[];
+        }
+      ).rules.flatMap((rule) => (rule.untilMoved ? rule.name : []));
+    stack.settings["ringrift"] = true;
+    if (state === "lost") stack.outputs = {};
+    fetch = () => NO_ROOM;
+    await stack.up();
+    expect(["h1", "h2", "h3"].map(copiesOf)).toEqual([
+      ["candidates", "games"],
+      ["promoted-models", "training-files"],
+      [],
+    ]);
+    expect(rulesOf("h1")).toMatchObject({ lasting: expect.arrayContaining([ELO]) as unknown });
+  },
+);
 
 it("is not held by a leader that stops during the fetch", async () => {
   fetch = () => (stack.hosts.faults.set("h1", "stopped"), NO_ROOM);

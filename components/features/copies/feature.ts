@@ -3,7 +3,7 @@
 import { type Notice } from "../../fleet/conditions/notice";
 import { type Feature, type FeatureRun, type RunEnd } from "../../fleet/run/hooks";
 import { carriesTransfers } from "../../fleet/settings/transfersMode";
-import { assignLeader } from "../../fleet/state/leader";
+import { assignLeader, isFlagged } from "../../fleet/state/leader";
 import { sha256 } from "../../host/digest";
 import { copiesNotices } from "./notices";
 import { copierProgram, copiesPart } from "./part";
@@ -36,6 +36,15 @@ export const copiesFeature: Feature = (start, before = []): Promise<FeatureRun> 
   const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);
   return Promise.resolve({
     staged: new Map([[sha256(copierProgram()), copierProgram()]]),
+    // A stack that has lost its state remembers no former leader, but the probe finds its flag.
+    revise(seen) {
+      const found = [...seen].flatMap(([name, facts]) =>
+        facts?.paths && isFlagged(facts, false) ? name : [],
+      );
+      const forgotten = found.filter((name) => name !== plan.coordinator && !former.includes(name));
+      former.push(...forgotten);
+      return forgotten.length > 0;
+    },
     // A host outside the plan is the guests' placeholder host. It gets no copier, because guests may use no transfers.
     part: (host) =>
       plan.hosts.has(host.name)
