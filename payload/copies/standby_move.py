@@ -19,7 +19,6 @@ from agent.copies import standby_coverage
 from copies.copy_host import Host
 from copies.copy_rules import CopyError, SourceBusy, Standby
 from copies.copy_source import Source
-from copies.copy_space import space_above_reserve, space_below_cap
 from copies.copy_staging import sweep
 from copies.lone_games import fetch_lone_games
 from copies.move_checks import obstacles, open_databases, room_for_last_copy
@@ -133,8 +132,8 @@ def prefetch(host: Host, standby: Standby, old: str | None) -> str | None:
             return None
         errors = errors or obstacles(host, standby, store)
     if not errors and standby.lone_games and found.tenure.serves:
-        above_cap = space_above_reserve(store.folder) - space_below_cap(store.folder)
-        spare = max(0, room_for_last_copy(standby, store) - above_cap)
+        # If this attempt ends early, the next one needs that room below the cap.
+        spare = room_for_last_copy(standby, store)
         fetch_lone_games(host, standby.lone_games, found.source, float("inf"), spare)
         # That may have taken hours, in which somebody may have opened a database.
         with store.locked():

@@ -97,6 +97,19 @@ class LoneGames(InFleet):
         self.assertEqual(self.h2.rows(GAMES), [1, 2])
         self.assertIn(synced("vast-1"), self.files_on(self.h2))
 
+    def test_they_do_not_hold_the_next_attempt_at_an_interrupted_move(self):
+        self.h1.add(GAMES, [1], 2 * PERCENT)
+        paths = {synced("vast-1", f"{number}.jsonl") for number in range(8)}
+        for path in paths:
+            self.h1.write(path, bytes(PERCENT // 2))
+        self.h2.fill(80)
+        self.choose(self.h2)
+        self.assertIsNone(self.prefetch(self.h2))
+        self.h1.add(GAMES, [2])
+        self.assertIsNone(self.prefetch(self.h2))
+        self.switch(self.h2)
+        self.assertEqual((self.h2.rows(GAMES), len(paths & self.files_on(self.h2))), ([1, 2], 5))
+
     def test_the_new_leader_does_not_wait_long_for_them(self):
         for number in range(9):
             self.h1.write(synced("vast-1", f"{number}.jsonl"), b"{}\n")
