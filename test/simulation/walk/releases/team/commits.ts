@@ -53,7 +53,7 @@ export class Commits {
       mainBranch: () => Promise.resolve("main"),
       log: (from: string, to: string) => Promise.resolve(log(from, to)),
       list: (commit: string) => Promise.resolve(this.listing(commit)),
-      remove: () => undefined,
+      [Symbol.dispose]: () => undefined,
     };
   }
 }
