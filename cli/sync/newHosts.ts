@@ -7,7 +7,7 @@ import { eolAt, eolOf } from "../shared/fileEdits/change";
 import {
   type InventoryText,
   type Mapping,
-  OPTIONS,
+  parseText,
   rangeOf,
   readInventoryText,
   valuesOf,
@@ -23,12 +23,10 @@ export function addHosts(text: string, added: ReadonlyMap<string, HostEntry>): s
   const file = readInventoryText(text);
   const after = file && insert(file, added);
   if (after === undefined) return undefined;
-  const document = parseDocument(after, OPTIONS);
+  const document = parseText(after);
   const { hosts: before, ...others } = file?.values ?? {};
   const wanted = { ...others, hosts: { ...before, ...Object.fromEntries(added) } };
-  return document.errors.length === 0 && isDeepStrictEqual(valuesOf(document), wanted)
-    ? after
-    : undefined;
+  return document && isDeepStrictEqual(valuesOf(document), wanted) ? after : undefined;
 }
 
 function insert({ text, hosts }: InventoryText, added: ReadonlyMap<string, HostEntry>) {

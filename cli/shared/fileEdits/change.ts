@@ -12,11 +12,15 @@ export interface TextEdit {
   readonly text: string;
 }
 
-/** Applies the changes from the end of the text to its beginning, so that their offsets stay valid. */
+/** Applies changes whose offsets all refer to `text`. Of two insertions at one place, the later one stands first. */
 export function applyChanges(text: string, changes: readonly TextEdit[]): string {
-  return [...changes]
-    .sort((a, b) => b.from - a.from)
-    .reduce((result, { from, to, text }) => result.slice(0, from) + text + result.slice(to), text);
+  const parts: string[] = [];
+  let end = text.length;
+  for (const change of changes.toSorted((a, b) => b.from - a.from)) {
+    parts.push(text.slice(change.to, end), change.text);
+    end = change.from;
+  }
+  return text.slice(0, end) + parts.reverse().join("");
 }
 
 /** Returns the values that a text must have after `value` was set at the path. Callers check their edits with it. */

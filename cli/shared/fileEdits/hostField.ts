@@ -5,15 +5,15 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { isAlias, isMap, isScalar, isSeq, parseDocument } from "yaml";
+import { isAlias, isMap, isScalar, isSeq } from "yaml";
 import { applyChanges, type TextEdit } from "./change";
 import {
   type WrittenEntry,
   type InventoryText,
   type Mapping,
   nameOf,
-  OPTIONS,
   pairOf,
+  parseText,
   readInventoryText,
   valuesOf,
 } from "./inventoryText";
@@ -111,8 +111,8 @@ function straysOf(
   changes: readonly HostEdit[],
   expected: (host: string) => string | null,
 ): string[] | undefined {
-  const document = parseDocument(applyChanges(text, changes), OPTIONS);
-  if (document.errors.length > 0) return undefined;
+  const document = parseText(applyChanges(text, changes));
+  if (!document) return undefined;
   const { hosts: found = {}, ...others } = valuesOf(document);
   const { hosts: before = {}, ...same } = values;
   const names = Object.keys(before);
@@ -136,7 +136,7 @@ function shieldsFor(
   strays: readonly string[],
 ): HostEdit[] {
   const shields = strays.flatMap((host) => {
-    const entry = pairOf(file.hosts, host)?.value;
+    const entry = file.entries.get(host);
     if (edits.has(host) || !isMap(entry) || pairOf(entry, field.name)) return [];
     const value = valueOf(file, field, host) ?? "null";
     const change = insertion(file.text, entry as Mapping, field, value);
@@ -168,7 +168,7 @@ function editFor(
   value: string | null,
   replace: boolean,
 ): HostEdit | "nothing" | "occupied" | undefined {
-  const entry = pairOf(file.hosts, host)?.value;
+  const entry = file.entries.get(host);
   if (!isMap(entry)) return undefined;
   if (value === null && valueOf(file, field, host) === null) return "nothing";
   const old = pairOf(entry, field.name);

@@ -1,6 +1,6 @@
 /** Parses the inventory for editing, and finds the positions of its parts in the text. */
 
-import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from "yaml";
+import { isMap, isScalar, type Pair, parseDocument, visit, type YAMLMap } from "yaml";
 
 export type Mapping = YAMLMap<unknown, unknown>;
 export type WrittenEntry = Record<string, unknown> | null | undefined;
@@ -10,17 +10,34 @@ export interface InventoryText {
   readonly text: string;
   readonly document: ReturnType<typeof parseDocument>;
   readonly hosts: Mapping;
+  /** The hosts' entries by name. */
+  readonly entries: ReadonlyMap<string | undefined, unknown>;
   readonly values: Values;
 }
 
 /** Every scalar stays the text in the file; its meaning does not matter here. */
-export const OPTIONS = { schema: "failsafe", merge: true, prettyErrors: false } as const;
+const OPTIONS = { schema: "failsafe", merge: true, prettyErrors: false } as const;
+
+/** Returns undefined if the text has a syntax error, or a key twice in one mapping. */
+export function parseText(text: string): InventoryText["document"] | undefined {
+  // The parser's own check compares each key with all before it, which is slow with thousands of hosts.
+  const document = parseDocument(text, { ...OPTIONS, uniqueKeys: false });
+  let isValid = document.errors.length === 0;
+  visit(document, {
+    Map(_, { items }) {
+      const keys = new Set(items.map(({ key }) => (isScalar(key) ? key.value : key)));
+      isValid &&= keys.size === items.length;
+    },
+  });
+  return isValid ? document : undefined;
+}
 
 export function readInventoryText(text: string): InventoryText | undefined {
-  const document = parseDocument(text, OPTIONS);
-  const hosts = isMap(document.contents) ? pairOf(document.contents, "hosts")?.value : undefined;
-  if (document.errors.length > 0 || !isMap(hosts)) return undefined;
-  return { text, document, hosts: hosts as Mapping, values: valuesOf(document) };
+  const document = parseText(text);
+  const hosts = isMap(document?.contents) ? pairOf(document.contents, "hosts")?.value : undefined;
+  if (!document || !isMap(hosts)) return undefined;
+  const entries = new Map(hosts.items.map(({ key, value }) => [nameOf(key), value]));
+  return { text, document, hosts, entries, values: valuesOf(document) };
 }
 
 /** Returns the document's values with every alias resolved, so that hosts share nothing. */

@@ -75,6 +75,7 @@ function edit(before: string, names: readonly string[], options: EditOptions): E
 
   const { fleet } = load();
   const hosts = names.flatMap((name) => fleet?.hosts.get(name) ?? []);
+  const usualPath = usualPaths(fleet);
   const off = hosts.filter(({ p2pEnabled }) => p2pEnabled !== true);
   set(
     field("p2p_enabled", "status"),
@@ -84,11 +85,7 @@ function edit(before: string, names: readonly string[], options: EditOptions): E
     field("ringrift_path"),
     hosts.flatMap((host) => {
       const path =
-        options.path ??
-        host.ringriftPath ??
-        usualPath(host, fleet) ??
-        options.defaultPath ??
-        DEFAULT_PATH;
+        options.path ?? host.ringriftPath ?? usualPath(host) ?? options.defaultPath ?? DEFAULT_PATH;
       return path === host.ringriftPath ? [] : [[host.name, path]];
     }),
   );
@@ -115,8 +112,17 @@ function edit(before: string, names: readonly string[], options: EditOptions): E
   return { text, changes, refused };
 }
 
+/** Returns a function that finds a host's usual path, once for each provider and kind. */
+function usualPaths(fleet: CheckedInventory | undefined): (host: Host) => string | undefined {
+  const known = new Map<string, string | undefined>();
+  return (host) =>
+    known.getOrInsertComputed(`${host.isContainer} ${host.provider}`, () =>
+      usualPathOf(host, fleet),
+    );
+}
+
 /** Returns the most frequent path among the provider's enabled hosts, or else among all hosts of the same kind. */
-function usualPath(host: Host, fleet: CheckedInventory | undefined): string | undefined {
+function usualPathOf(host: Host, fleet: CheckedInventory | undefined): string | undefined {
   const alike = [...(fleet?.hosts.values() ?? [])].filter(
     (other) => other.p2pEnabled && other.ringriftPath && other.isContainer === host.isContainer,
   );
