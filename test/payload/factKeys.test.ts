@@ -33,7 +33,7 @@ const NOT_SPELT = [
   ...["selfplay", "training", "evaluation", "other"].map((kind) => `work.${kind}Jobs`),
   ...["game", "model"].map((kind) => `work.${kind}AgeSeconds`),
   // A run writes them, and the agent only keeps them.
-  ...["from", "isTrial", "ofWorkers", "resumedAt"].flatMap((key) => [
+  ...["from", "isOfCommand", "isTrial", "ofWorkers", "resumedAt"].flatMap((key) => [
     `release.deploys.*.${key}`,
     `release.switching.deploy.${key}`,
   ]),
