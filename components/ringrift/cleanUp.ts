@@ -1,4 +1,4 @@
-/** When RingRift's daemon cleans up a disk, and what it deletes. payload/copies/copy_space.py has the same figures. */
+/** When RingRift's daemon cleans up a disk, and what it deletes. copy_space.py and torch_download.py in payload/ have the same figures. */
 
 /** The clean-up begins at this use of the disk, with reserved blocks counted as used. No variable moves it. */
 export const CLEAN_UP_PERCENT = 88;

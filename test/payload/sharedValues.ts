@@ -122,6 +122,7 @@ export const SHARED: Record<string, Record<string, unknown>> = {
       textIn("ssh/resident.ts", /BEGIN = (.*);/).replace("\\0", "\\u0000"),
     ),
   },
+  "agent.python.torch_download": { CLEAN_UP_PERCENT },
   "agent.services.oom": {
     SERVICES: jsonIn("host/renderService.ts", /PROTECTED = (.*);/),
     "UNIT_LINE.strip()": jsonIn("host/renderService.ts", /PROTECTION = (.*);/),

@@ -82,7 +82,7 @@ def install_requirements(
         versions = distributions.versions(search_path(wanted))
         # A Mac's torch has no CUDA, and is small.
         if torch_download.is_due(lines, versions) and not wanted.is_mac:
-            torch_download.hold_without_room()
+            torch_download.hold_without_room(wanted.ai_service)
         lines += [f"-c {one}" for one in torch_download.constraints(lines, versions)]
     is_as_written = lines == asked.lines and not asked.is_redirected
     file = asked.file if asked.file and is_as_written else write_lines(lines, wanted)

@@ -26,6 +26,9 @@ FOR_CUDA_12 = (
 )
 # The downloads, the copy of them that a retry uses, and the installed files exist at the same time.
 NEEDED_BYTES = 17 * 10**9
+# From this use of their disk, the daemon deletes these games (components/ringrift/cleanUp.ts).
+CLEAN_UP_PERCENT = 88
+CLEANED_UP = ("data/selfplay/*", "data/games/synced/*", "data/games/*selfplay*.db")
 
 
 def lower_bound(lines: list[str], name: str) -> tuple[int, ...] | None:
@@ -56,14 +59,23 @@ def constraints(lines: list[str], versions: Mapping[str, str | None]) -> list[st
     return [f"numpy=={versions['numpy']}"] if is_pair else []
 
 
-def hold_without_room() -> None:
+def shares_disk_with_games(ai_service: str) -> bool:
+    games = (path for one in CLEANED_UP for path in files.matching(f"{ai_service}/{one}"))
+    return any(os.lstat(path).st_dev == os.stat(BASE).st_dev for path in games)
+
+
+def hold_without_room(ai_service: str) -> None:
     """Raises Held unless the disk has room. What an earlier run has downloaded counts as done."""
     disk = os.statvfs(BASE)
     free = disk.f_bavail * disk.f_frsize
     kept = sum(map(os.path.getsize, files.matching(downloads.FOLDER + "/*.whl")))
-    if free + kept < NEEDED_BYTES:
+    needed, why = NEEDED_BYTES - kept, ""
+    if shares_disk_with_games(ai_service):
+        needed += disk.f_blocks * disk.f_frsize * (100 - CLEAN_UP_PERCENT) // 100
+        why = f", because the daemon deletes games from {CLEAN_UP_PERCENT} % of that disk"
+    if free < needed:
         raise Held(
-            f"installing torch needs {(NEEDED_BYTES - kept) / 1e9:.1f} GB in {BASE}, and "
+            f"installing torch needs {needed / 1e9:.1f} GB in {BASE}{why}, and "
             f"{free / 1e9:.1f} GB are free; make room there, or name a Python with torch "
             "in venv_activate"
         )

@@ -153,7 +153,7 @@ class Builds(unittest.TestCase):
             self.addCleanup(patch.stop)
 
     def clean(self):
-        for path in BASE, IMPORTS:
+        for path in BASE, IMPORTS, ROOT + "/data":
             files.remove_tree(path)
         os.makedirs(STATE)
 
@@ -507,7 +507,8 @@ class Builds(unittest.TestCase):
         self.serve("a", "scipy", "1.15", "", ["numpy>=1.23"])
         self.serve("a", "scipy", "1.18", "", ["numpy>=2"])
         self.driver = None
-        with mock.patch.object(os, "statvfs", lambda _: mock.Mock(f_bavail=free, f_frsize=1)):
+        disk = mock.Mock(f_blocks=5 * free, f_bavail=free, f_frsize=1)
+        with mock.patch.object(os, "statvfs", lambda _: disk):
             run = self.prepare("torch>=2.0", "numpy>=1.21", "scipy")
         return run, runtime.load(NEXT_VENV)["versions"]
 
@@ -529,6 +530,25 @@ class Builds(unittest.TestCase):
         run, _ = self.versions_from_ranges(free=9 * 10**9)
         self.assertEqual([run.steps[-1]["status"], self.server.asked], ["held", []])
         self.assertRegex(run.error, r"needs 17\.0 GB in .*, and 9\.0 GB are free")
+
+    def test_the_download_does_not_start_the_clean_up_of_a_disk_with_games(self):
+        for path, free, is_held in (
+            ("data/selfplay/hex/games.db", 20, True),
+            ("data/games/synced/w1/games.db", 20, True),
+            ("data/games/selfplay.db", 20, True),
+            ("data/selfplay/hex/games.db", 43, False),
+            ("data/games/canonical_a.db", 20, False),
+        ):
+            with self.subTest(path=path, free=free):
+                self.setUp()
+                Path(ROOT, path).parent.mkdir(parents=True)
+                Path(ROOT, path).touch()
+                run, _ = self.versions_from_ranges(free * 10**9)
+                if is_held:
+                    self.assertEqual([run.steps[-1]["status"], self.server.asked], ["held", []])
+                    self.assertRegex(run.error, r"needs 29\.0 GB .* deletes games from 88 %")
+                else:
+                    self.assertIsNone(run.error)
 
     def test_a_torch_without_cuda_is_held_and_named(self):
         self.put_into_image("numpy", "1.26.4", NUMPY.format("1.26.4"))
