@@ -15,6 +15,7 @@ import { isDeployedCommit, isNamedCommit } from "../../fleet/deploys/namedCommit
 import { isLateFailure } from "../../fleet/deploys/verdicts";
 import { type NextStep } from "../../fleet/next/nextStep";
 import { stackName } from "../../fleet/resources/stackRun";
+import { failureOf } from "../../fleet/run/commandResult";
 import { holdRelease, keepsRelease } from "../../fleet/run/holdRelease";
 import { holdTask } from "../../fleet/run/holdTask";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
@@ -29,7 +30,7 @@ import { LEADER_FIRST, PIN_REPLACED, RELEASE_WITHDRAWN, SKIP_CHECKS } from "./co
 import { isLeaderless } from "./leaderless";
 import { unseenDeploy } from "./replacedPin";
 import { undoesOwnRollback, whyWithdrawn, WITHDRAWN_SETTINGS, withdrawnCommit } from "./rollbacks";
-import { stepsToPin, stepsToPull } from "./steps";
+import { stepsToPin, stepsToPull, stepsToShip } from "./steps";
 
 const NOBODY_LEADS = hold(LEADER_FIRST, "new code waits until a host leads");
 const REJECTED = hold(CODE_REJECTED, "this code has failed before, so this run does not try it");
@@ -89,6 +90,15 @@ class ReleaseHolds implements FeatureRun {
         ? stepsToPull(this.commit, unseen, stackName())
         : stepsToPin(this.commit, deploys.fleet, stackName());
     return Promise.resolve(withWholeMove(guarded));
+  }
+
+  finish({ tasks, results }: RunEnd): Promise<void> {
+    const leader = this.start.plan.coordinator ?? "";
+    const result = results.get(leader);
+    const hasFailed = result !== undefined && failureOf(result.activate) !== undefined;
+    if (hasFailed && tasks.get(leader)?.heldRelease?.code === LEADER_FIRST.code)
+      this.next.push(...stepsToShip(this.commit, leader, stackName()));
+    return Promise.resolve();
   }
 
   steps(): NextStep[] {

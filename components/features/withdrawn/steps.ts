@@ -1,7 +1,7 @@
 /** Chooses the step of a run that holds its pinned commit. */
 
 import { TRAINS } from "../../fleet/conditions/rolloutHolds";
-import { ALL_HOSTS, change, fixThenUp } from "../../fleet/conditions/step";
+import { ALL_HOSTS, byHand, change, fixThenUp } from "../../fleet/conditions/step";
 import { type History } from "../../fleet/deploys/history";
 import { commandLine } from "../../fleet/next/commandLine";
 import { type NextStep } from "../../fleet/next/nextStep";
@@ -27,6 +27,13 @@ export function stepsToPin(commit: string | null, fleet: History, stack: string)
       covers: { codes: [RELEASE_WITHDRAWN.code, TRAINS.code] },
     },
   ];
+}
+
+/** Returns the step for a leader that has failed to start on its own code. Every further `up` would try only that again. */
+export function stepsToShip(commit: string | null, leader: string, stack: string): NextStep[] {
+  if (!commit) return [];
+  const advice = `The leader ${leader} has not started on the code that it has. If ${shortCommit(commit)} mends that, ship it although nobody leads`;
+  return [{ ...byHand(advice, deploy(commit, stack), "leader"), isAlwaysShown: true }];
 }
 
 /** Returns the step for a pin that a later deploy has replaced. Only a pull also brings that checkout's other edits. */

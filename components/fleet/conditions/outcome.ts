@@ -39,6 +39,8 @@ export interface Reason {
 export interface Outcome extends Partial<Reason> {
   /** The host's further holds; left out if it has at most one. */
   readonly also?: readonly Reason[];
+  /** The code of the reason that holds only the host's release, and so keeps no lead from it. */
+  readonly releaseHeldBy?: string | undefined;
   readonly host: string;
   readonly provider: string;
   readonly role: "voter" | "worker" | "none";

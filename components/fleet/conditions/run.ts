@@ -24,9 +24,11 @@ export const NO_SINGLE_LEADER = condition({
 function stepForMissingLeader(subject: StepSubject): NextStep | undefined {
   const { missingLeader: outcome, successor } = subject;
   if (!outcome) return undefined;
-  const { host, kind, also = [] } = outcome;
-  const codes = [outcome, ...also].map(({ code }) => code);
-  const waitsForJob = codes.every((code) => code === TRAINS.code || code === EVALUATES.code);
+  const { host, kind, also = [], releaseHeldBy } = outcome;
+  const others = [outcome, ...also].filter(({ code }) => !code || code !== releaseHeldBy);
+  const waitsForJob =
+    others.length > 0 &&
+    others.every(({ code }) => code === TRAINS.code || code === EVALUATES.code);
   if (waitsForJob || kind === "limited") {
     const step = startLeader(host, waitsForJob, subject);
     return { ...step, isDecisive: true, covers: { hosts: [host] } };

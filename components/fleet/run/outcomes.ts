@@ -120,7 +120,7 @@ function outcomeOfTask(
     failedOutcome(result, verdicts) ??
     (isDeferred ? deferredOutcome(task, result) : undefined) ??
     waitingOutcome(task, result);
-  if (unfinished) return { ...unfinished, notes };
+  if (unfinished) return { ...unfinished, releaseHeldBy: task.heldRelease?.code, notes };
   return verdicts.length > 0
     ? { ...finishedOutcome(task, verdicts), notes }
     : plannedOutcome(task, notes);

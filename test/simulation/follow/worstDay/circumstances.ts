@@ -11,7 +11,7 @@ export interface Circumstance {
   readonly before?: (world: SimulatedWorld) => unknown;
   /** Happens after the emergency, and before the first command. */
   readonly after?: (world: SimulatedWorld, successor: string) => unknown;
-  /** With a leader and a free canary, `up` ships a merged commit, as it is meant to. */
+  /** It matters only while nobody leads. With a leader and a free canary, for example, `up` is meant to ship a merge. */
   readonly isOnlyWithoutLeader?: true;
 }
 
@@ -24,6 +24,18 @@ function loseRental({ fleet }: SimulatedWorld): void {
   fleet.hosts.faults.set("w2", "off");
 }
 
+async function withdrawPin(world: SimulatedWorld): Promise<void> {
+  await deployedToAll(world);
+  restAll(world);
+  const { pin } = world.project;
+  await typeAll(world, "rollback", "install h1 --rollback");
+  world.project.pin = pin;
+}
+
+function trainOn({ fleet }: SimulatedWorld, name: string): void {
+  fleet.hosts.faults.set(name, "training");
+}
+
 export const CIRCUMSTANCES: readonly Circumstance[] = [
   { title: "a merged commit waits", before: merge },
   {
@@ -34,13 +46,7 @@ export const CIRCUMSTANCES: readonly Circumstance[] = [
   },
   {
     title: "the pin is withdrawn",
-    async before(world) {
-      await deployedToAll(world);
-      restAll(world);
-      const { pin } = world.project;
-      await typeAll(world, "rollback", "install h1 --rollback");
-      world.project.pin = pin;
-    },
+    before: withdrawPin,
   },
   {
     title: "the pin is rejected",
@@ -50,10 +56,18 @@ export const CIRCUMSTANCES: readonly Circumstance[] = [
     },
   },
   { title: "every worker trains" },
+  { title: "the successor trains", before: restAll, after: trainOn },
   {
-    title: "the successor trains",
-    before: restAll,
-    after: ({ fleet }, successor) => fleet.hosts.faults.set(successor, "training"),
+    title: "a merged commit waits, and the successor trains",
+    before: merge,
+    after: trainOn,
+    isOnlyWithoutLeader: true,
+  },
+  {
+    title: "the pin is withdrawn, and the successor trains",
+    before: withdrawPin,
+    after: trainOn,
+    isOnlyWithoutLeader: true,
   },
   { title: "a rental is dead", before: (world) => (restAll(world), loseRental(world)) },
   { title: "a Mac leads", macLeads: true, before: restAll },

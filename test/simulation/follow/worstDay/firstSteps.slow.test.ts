@@ -80,6 +80,21 @@ describe("after the leader has died", () => {
   });
 });
 
+it("a run offers to ship the commit that waits if the leader cannot start on its own code", async () => {
+  const { fleet } = world;
+  const broken = fleet.commitOn("h2");
+  fleet.hosts.crashes = ({ launch: { environment } }) =>
+    environment["RINGRIFT_BUILD_VERSION"] === broken &&
+    environment["RINGRIFT_IS_COORDINATOR"] === "true";
+  fleet.hosts.faults.set("h2", "stopped");
+  pinned(world, "good");
+  world.rest("w1");
+  const commands = allSteps(await screenOf("up")).flatMap((step) => step.commands);
+  expect(commands.map((words) => words.join(" "))).toContain("deploy 2aaaaaa --stack test");
+  await typeAll(world, "deploy 2aaaaaa");
+  expect([fleet.commitOn("h2")?.[0], fleet.hosts.host("h2").answers]).toEqual(["2", true]);
+});
+
 it("offers no successor first if only the login to the leader fails", async () => {
   world.fleet.hosts.withoutSsh.add("h2");
   for (const line of ["status", "up"])
