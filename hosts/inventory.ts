@@ -124,7 +124,7 @@ function checkFleet(root: unknown, options: PlanOptions): Checked {
 }
 
 function sorted(findings: readonly Finding[]): Finding[] {
-  return [...findings].sort(compareFindings);
+  return findings.toSorted(compareFindings);
 }
 
 function toFinding(report: Report, file: string, parsed: ParsedText): Finding {

@@ -37,7 +37,7 @@ export function explainErrors(text: string, errors: readonly YAMLParseError[]): 
   if (whole) return [toReport(whole, starts, 0, 0)];
   const reports = new Map<number, TextReport>();
   const seen = new Set<number>();
-  for (const error of [...errors].sort((a, b) => a.pos[0] - b.pos[0])) {
+  for (const error of errors.toSorted((a, b) => a.pos[0] - b.pos[0])) {
     const at = lineAt(starts, error.pos[0]);
     // One long line can have hundreds of thousands of errors.
     if (seen.has(at) || (reports.size > 0 && !OF_ONE_LINE.has(error.code))) continue;

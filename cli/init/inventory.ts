@@ -99,7 +99,7 @@ function firstThatWorks(
 ): [string[], Enabled] {
   const { fleet } = loadInventory(off, "");
   const isContainer = (name: string) => Number(fleet?.hosts.get(name)?.isContainer ?? false);
-  const ordered = [...candidates].sort((a, b) => isContainer(a) - isContainer(b));
+  const ordered = candidates.toSorted((a, b) => isContainer(a) - isContainer(b));
   for (const name of ordered.slice(0, MAX_ATTEMPTS)) {
     const result = enableHosts(off, [name], { path });
     if (hasVoter(result.text)) return [[name], result];

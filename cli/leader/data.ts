@@ -49,7 +49,7 @@ export async function dataOfMove(
   const text = [
     describeMove(from, to, standby, copy),
     // If no host answers, the fault may be this machine's.
-    [...facts.values()].some(Boolean) ? warnings : [],
+    facts.values().some(Boolean) ? warnings : [],
   ];
   return { standby: standby?.host ?? null, copy, text: text.flat().join("\n") };
 }

@@ -8,9 +8,9 @@ import { type FleetPlan, type HostPlan } from "../../hosts/plan/types";
 import { shownValue } from "../../hosts/secrets";
 
 export function planJson(plan: FleetPlan): object {
-  const isRelayed = [...plan.hosts.values()].some(
-    (host) => host.action === "deploy" && host.mailboxes.length > 0,
-  );
+  const isRelayed = plan.hosts
+    .values()
+    .some((host) => host.action === "deploy" && host.mailboxes.length > 0);
   // Omitted without `p2p:relay`, so that the plan of such a fleet keeps its format.
   const unused = isRelayed ? {} : { mailboxes: undefined };
   const openRelays = [...plan.hosts.values()].flatMap((host) =>

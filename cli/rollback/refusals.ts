@@ -62,7 +62,7 @@ export function refuseIfUnclear(
   if (!lastKnown && (isBehind || missing.length === 0)) return;
   if (isBehind && later === "rejected" && !mayPinRejectedCode(selection.stack)) return;
 
-  const where = [...probes.keys()].some((name) => deploys.on(name).isRejected(pin))
+  const where = probes.keys().some((name) => deploys.on(name).isRejected(pin))
     ? "which a canary has rejected"
     : missing.length > 0
       ? `which only ${hostList(missing, 6)} may have got, and no answer comes from there`
@@ -91,7 +91,7 @@ export function remarksOnRepeat({ settings }: HostSelection, plan: RollbackPlan)
 
 /** Returns whether a run is trying code on a host that no deploy has brought anywhere yet. */
 function hasCanary(deploys: Deploys): boolean {
-  return [...deploys.hostReports.hosts.values()].some((facts) => {
+  return deploys.hostReports.hosts.values().some((facts) => {
     const commit = switchOfRun(facts)?.commit;
     return commit && !wasDeployed(deploys, commit);
   });

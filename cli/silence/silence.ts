@@ -36,7 +36,7 @@ export interface Silenced {
  */
 export function labelOf(name: string, plan: FleetPlan): "node" | "provider" {
   if (plan.hosts.has(name)) return "node";
-  if ([...plan.hosts.values()].some(({ provider }) => provider === name)) return "provider";
+  if (plan.hosts.values().some(({ provider }) => provider === name)) return "provider";
   throw new UsageError(`${JSON.stringify(name)} is neither a host nor a provider of the inventory`);
 }
 

@@ -61,7 +61,7 @@ const COLUMNS: readonly Column<Row>[] = [
 export function hostTable({ hosts, refused = [], leader }: FleetStatus): string {
   const leaders = leader?.leaders ?? [];
   const rank = (one: HostStatus): number => rankOf(one, leaders.includes(one.host));
-  const sorted = [...hosts].sort((a, b) => rank(a) - rank(b) || byNumber(a.host, b.host));
+  const sorted = hosts.toSorted((a, b) => rank(a) - rank(b) || byNumber(a.host, b.host));
   const unchecked = refused.map((one): Row => ({
     ...one,
     state: ENTRY_ERROR,

@@ -54,7 +54,7 @@ function hostLines({ hosts, leader }: FleetStatus, width: number): string[] {
   const activityOf = ({ work }: HostStatus) => (work ? describeActivity(work) : "");
   const rankOf = (host: HostStatus) =>
     (host.state === "HEALTHY" ? 3 : 0) + ["leader", "voter", "worker"].indexOf(roleOf(host));
-  const sorted = [...hosts].sort((a, b) => rankOf(a) - rankOf(b) || byNumber(a.host, b.host));
+  const sorted = hosts.toSorted((a, b) => rankOf(a) - rankOf(b) || byNumber(a.host, b.host));
   const keyOf = (host: HostStatus) =>
     [host.state, host.commit, roleOf(host), activityOf(host), !host.work].join();
   const rows = groupBy(sorted, keyOf, ([first], members) => {

@@ -120,7 +120,7 @@ function unlistedLine(
 /** Tells the user what to do with the hosts that were added. */
 export function nextStep(added: InstanceDecision["added"], isWritten: boolean): string {
   if (added.size === 0) return "";
-  if ([...added.values()].some((entry) => entry["p2p_enabled"] === "true"))
+  if (added.values().some((entry) => entry["p2p_enabled"] === "true"))
     return "new hosts are deployed once fleet trust has recorded their keys";
   const hosts = isWritten && added.size <= SHOWN_HOSTS ? [...added.keys()] : ["HOSTS"];
   return `new hosts are switched off; ${isWritten ? "" : "after --write, "}to deploy them run: ${commandLine({}, "enable", ...hosts)}`;

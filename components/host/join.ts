@@ -68,7 +68,7 @@ function isAnotherLogin(spec: JoinSpec, tailnet: TailnetFact): boolean {
   if (spec.ownLogin === "keep") return false;
   const server = spec.loginServer;
   return (
-    [...tailnet.tags].sort().join() !== [...spec.tags].sort().join() ||
+    tailnet.tags.toSorted().join() !== spec.tags.toSorted().join() ||
     (server !== null && tailnet.loginServer !== server)
   );
 }

@@ -137,7 +137,7 @@ function onceOnly(user: string, credential: Credential): AuthHandlerMiddleware {
 /** Puts valid certificates first. Expired ones are offered too, because the host's clock decides. */
 function validFirst(keys: readonly CertifiedKey[]): CertifiedKey[] {
   const rank = (key: CertifiedKey): number => (whyInvalid(key.certificate, Date.now()) ? 1 : 0);
-  return [...keys].sort((a, b) => rank(a) - rank(b));
+  return keys.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** Returns the refusal by which the host asks for something other than a key. */

@@ -72,7 +72,7 @@ export interface PlanOptions {
 export const MAX_REPLICAS = 25;
 
 export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): FleetPlan {
-  const names = [...fleet.names].sort();
+  const names = fleet.names.toSorted();
   const decisions = new Map(
     names.map((name) => [name, decideAction(name, fleet, options.controller)]),
   );

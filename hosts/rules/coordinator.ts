@@ -17,7 +17,7 @@ export function coordinatorRules(fleet: CheckedInventory, plan: FleetPlan): Repo
     message: "a node in relay mode cannot lead; the host does not count as coordinator",
   }));
   reports.push(...leaderChoiceRules(fleet, candidates, plan));
-  const hasDeployed = [...plan.hosts.values()].some((host) => host.action === "deploy");
+  const hasDeployed = plan.hosts.values().some((host) => host.action === "deploy");
   if (plan.coordinator === null && hasDeployed) {
     const [first] = plan.voters.effective;
     reports.push({

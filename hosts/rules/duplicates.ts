@@ -196,7 +196,7 @@ function conflictingGroups(claims: readonly Claim[]): Claim[][] {
 
 /** Sorts a group once for all its reports, because it can have thousands of hosts in a bad file. */
 function sortedByName(group: readonly Claim[]): Claim[] {
-  return [...group].sort((a, b) => (a.host.name < b.host.name ? -1 : 1));
+  return group.toSorted((a, b) => (a.host.name < b.host.name ? -1 : 1));
 }
 
 /**

@@ -81,5 +81,5 @@ function isMisread({ path, atKey, source, word }: Reading): boolean {
 }
 
 function lastKey(path: Path): string {
-  return String([...path].reverse().find((segment) => typeof segment === "string") ?? "");
+  return String(path.toReversed().find((segment) => typeof segment === "string") ?? "");
 }

@@ -30,7 +30,7 @@ export function script(name: string): string {
 // A directory name with a hash of the script and its inputs, so that a change creates a new one.
 export function keyed(name: string, scriptName: string, ...lists: (readonly string[])[]): string {
   const hash = createHash("sha256").update(readFileSync(script(scriptName)));
-  lists.forEach((list) => hash.update(JSON.stringify([...list].sort())));
+  lists.forEach((list) => hash.update(JSON.stringify(list.toSorted())));
   return `${name}-${hash.digest("hex").slice(0, 12)}`;
 }
 

@@ -39,7 +39,7 @@ export async function healHost(
   const present = faultsOf(lab, machine.name);
   const wanted = only === undefined ? present : present.filter((fault) => fault === only);
   // A host that is off has to start before other faults can be reverted.
-  const ordered = [...wanted].sort((a, b) => Number(b === "off") - Number(a === "off"));
+  const ordered = wanted.toSorted((a, b) => Number(b === "off") - Number(a === "off"));
   for (const fault of ordered) {
     await FAULTS[fault].undo(lab, machine, recalledFault(lab, machine.name, fault));
     forgetFault(lab, machine.name, fault);

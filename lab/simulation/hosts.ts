@@ -55,7 +55,7 @@ export class SimulatedHosts implements Connector {
 
   /** @throws Error for a host that was never probed */
   host(name: string): SimulatedHost {
-    const host = [...this.machines.values()].find((one) => one.name === name);
+    const host = this.machines.values().find((one) => one.name === name);
     if (!host) throw new Error(`${name} was never probed`);
     return host;
   }

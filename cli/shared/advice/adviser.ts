@@ -51,7 +51,7 @@ export function adviserFor(
       return look(`see what is wrong with ${first}`, onFleet(ofFleet, "why", first), "host");
     const invocation = invocationOf(first);
     const together = names.filter((name) => invocationOf(name).stack === invocation.stack);
-    const limit = limitFor([...together].sort(), [...hosts.keys()]) ?? first;
+    const limit = limitFor(together.toSorted(), [...hosts.keys()]) ?? first;
     const context = { ...ofFleet, ...invocation, hosts: together, limit };
     return nextStep(explain(host, observation, [], {}), context, topic);
   };

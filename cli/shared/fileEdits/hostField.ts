@@ -55,7 +55,7 @@ export function editHosts(
   const settled = file ? settle(file, field, edits, wanted) : [];
   const hosts = new Set(settled.map(({ host }) => host));
   for (const host of edits.keys()) if (!hosts.has(host)) refused.set(host, "unsafe");
-  const sorted = [...settled].sort((a, b) => a.from - b.from);
+  const sorted = settled.toSorted((a, b) => a.from - b.from);
   return { text: applyChanges(text, sorted), edits: sorted, refused };
 }
 

@@ -39,7 +39,7 @@ export function alike<T extends HostFinding>(
   leader?: string | null,
   shown = SHOWN_HOSTS,
 ): AlikeFindings<T>[] {
-  const sorted = [...findings].sort((a, b) => byNumber(a.host, b.host));
+  const sorted = findings.toSorted((a, b) => byNumber(a.host, b.host));
   const keyOf = ({ host, text, kind = "" }: T) =>
     `${host === leader} ${kind} ${patternOf(text, [host])}`;
   return groupBy(sorted, keyOf, ([first], members) => {

@@ -59,4 +59,4 @@ export function hasOwnDaemon(probe: ProbeResult | undefined): boolean {
 
 /** Returns whether no host that has answered has a release of ours. */
 export const isNewFleet = (facts: ReadonlyMap<string, Facts | undefined>): boolean =>
-  [...facts.values()].every((found) => !found?.release.current);
+  facts.values().every((found) => !found?.release.current);

@@ -103,9 +103,9 @@ async function pinRound(
   if (isConfirmed) replaceFile(file, text, after);
   const recorded = new Map(isConfirmed ? fresh.map(([name, { key }]) => [name, key]) : []);
   if (!options.json) report(file, recorded.size, refused);
-  const isMissing = [...judgements.values()].some(({ outcome }) =>
-    ["changed", "disputed", "revoked", "not-reached"].includes(outcome),
-  );
+  const isMissing = judgements
+    .values()
+    .some(({ outcome }) => ["changed", "disputed", "revoked", "not-reached"].includes(outcome));
   return {
     text: isConfirmed ? after : text,
     recorded,

@@ -23,7 +23,7 @@ export function firstVoters(
   const stable = able.filter(({ isContainer, isEphemeral }) => !isContainer && !isEphemeral);
   const chosen = stable.length > 0 ? stable : able;
   // A coordinator has to be a voter.
-  const ordered = [...chosen].sort(
+  const ordered = chosen.toSorted(
     (a, b) => Number(b.role === "coordinator") - Number(a.role === "coordinator"),
   );
   return ordered.slice(0, ordered.length >= 3 ? 3 : 1).map(({ name }) => name);

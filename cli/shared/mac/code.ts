@@ -105,7 +105,7 @@ export function whyUnproven(evidence: FolderEvidence, skipsChecks = false): stri
   if (takenBack || others.length === 0 || isProven) return takenBack;
   const commit = manifestOf(folder).prepare.source?.commit;
   const canTry =
-    facts.size === 0 || [...facts.values()].some(({ release }) => release.goodCommit !== commit);
+    facts.size === 0 || facts.values().some(({ release }) => release.goodCommit !== commit);
   if (canTry) return "no canary has proven this code";
   return skipsChecks
     ? undefined

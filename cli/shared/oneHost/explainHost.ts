@@ -109,9 +109,7 @@ async function observe(
   const { voters, coordinator, hosts } = inventory.plan;
   const relays = host.action === "deploy" ? host.mailboxes : [];
   const near = new Set([host.name, coordinator, ...voters.declared, ...relays]);
-  const hasMore = [...hosts.values()].some(
-    ({ name, action }) => action === "deploy" && !near.has(name),
-  );
+  const hasMore = hosts.values().some(({ name, action }) => action === "deploy" && !near.has(name));
   const first = await probe(inventory, (name) => near.has(name), {
     ...settings,
     isPartial: hasMore,

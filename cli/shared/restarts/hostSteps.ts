@@ -60,7 +60,7 @@ export function hostSteps(results: readonly HostResult[], operation: Operation):
   // A failure comes before the hosts that it has held.
   const isHeld = ({ outcome }: HostResult): number => Number(outcome === "held");
   return groupBy(
-    [...results].sort((a, b) => isHeld(a) - isHeld(b) || (a.host < b.host ? -1 : 1)),
+    results.toSorted((a, b) => isHeld(a) - isHeld(b) || (a.host < b.host ? -1 : 1)),
     ({ host, outcome, cause }) =>
       cause === "unreachable"
         ? `${operation.providerOf(host)} ${host === operation.leader}`

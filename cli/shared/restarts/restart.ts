@@ -176,7 +176,7 @@ function planOf(
     quorum: voters.quorum,
   };
   const order = [...starting, ...worker.slice(0, 1), ...voter, ...worker.slice(1)];
-  const sorted = [...hosts].sort((a, b) => order.indexOf(a.host.name) - order.indexOf(b.host.name));
+  const sorted = hosts.toSorted((a, b) => order.indexOf(a.host.name) - order.indexOf(b.host.name));
   return sorted.map(({ host, facts }) => {
     const { name } = host;
     const refusal = voter.includes(name) ? whyNotDown(name, votes) : undefined;

@@ -184,7 +184,7 @@ export const hasEnded = (
 ): boolean => confirmed || !(dryRun || hosts.some(({ outcome }) => outcome === "planned"));
 
 const byName = <T extends HostResult>(hosts: readonly T[]): T[] =>
-  [...hosts].sort((a, b) => (a.host < b.host ? -1 : 1));
+  hosts.toSorted((a, b) => (a.host < b.host ? -1 : 1));
 
 function setExitCode(report: OperationReport, { dryRun }: OperateOptions): void {
   const judged = report.hosts.filter(({ outcome }) => !dryRun || outcome !== "planned");

@@ -26,7 +26,7 @@ export function leaderWithoutForwarder(
   const isInstalledSince = (name: string): boolean =>
     seen.get(name)
       ? hasStarter(seen.get(name))
-      : [...trustedFacts.values()].some((facts) => facts?.paths?.watched[name]?.up.length);
+      : trustedFacts.values().some((facts) => facts?.paths?.watched[name]?.up.length);
   // A leader that took over from one with a forwarder has had its own, even if its release failed in that run.
   const hadForwarders = previous.leader?.movedFrom.some(({ stepsDown }) => stepsDown);
   const remembered = assignLeader(to, previous.leader).pending.flatMap(({ host, stepsDown }) =>

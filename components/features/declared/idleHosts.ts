@@ -45,9 +45,9 @@ function departure(name: string, before: Declaration, after: Declaration): PlanE
         "leaves the fleet, and loses whatever access it still has: certificate, tailnet device and tunnel",
       isRemoved && "its daemon and our files are removed, if it has them",
     ]);
-  const successor = [...after.hosts.values()].find(
-    (one) => !before.hosts.has(one.plan.name) && isSameMachine(one, old),
-  );
+  const successor = after.hosts
+    .values()
+    .find((one) => !before.hosts.has(one.plan.name) && isSameMachine(one, old));
   const unvisited = host ? "leaves the fleet; its daemon is not stopped" : DROPPED;
   return entries("irreversible", name, [
     successor ? `is renamed to ${successor.plan.name}` : isRemoved ? REMOVED : unvisited,

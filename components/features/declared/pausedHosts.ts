@@ -23,7 +23,7 @@ const isPaused = (host: Host | undefined): boolean =>
 
 /** Returns the inventory as it was before its hosts were paused, or undefined if none is. */
 export function beforePauses(text: string, hosts: ReadonlyMap<string, Host>): string | undefined {
-  if (![...hosts.values()].some(isPaused)) return undefined;
+  if (!hosts.values().some(isPaused)) return undefined;
   const document = parseDocument(text, { merge: true });
   for (const [name, body] of hostBodies(document)) {
     const host = hosts.get(name);

@@ -20,7 +20,7 @@ import { type Checkouts, faultyCode, type FaultyCode } from "./checkouts";
 import { daemonUrl, withWrongFile } from "./evaluations";
 
 const SETTING = "p2p:ringrift.evaluations";
-const names = (hosts: readonly string[]): string => hostList([...hosts].sort(), 3);
+const names = (hosts: readonly string[]): string => hostList(hosts.toSorted(), 3);
 const action = (reason: string): Notice => ({ light: "green", reason });
 const background = (reason: string): Notice => ({ light: "green", reason, isBackground: true });
 

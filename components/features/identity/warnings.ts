@@ -16,9 +16,9 @@ export function rentedVotersWarning({ hosts }: Pick<FleetPlan, "hosts">): string
 
 /** Returns a warning about workers through which daemons in their own relay mode would get commands. */
 export function workerRelaysWarning(plan: FleetPlan): string | undefined {
-  const isUsed = [...plan.hosts.values()].some(
-    (host) => host.action === "deploy" && host.relayAddresses.length > 0,
-  );
+  const isUsed = plan.hosts
+    .values()
+    .some((host) => host.action === "deploy" && host.relayAddresses.length > 0);
   const workers = plan.relays.filter(
     (name) => name !== plan.coordinator && !plan.voters.declared.includes(name),
   );

@@ -81,7 +81,7 @@ function judge({ watched }: PathsFact, { self, ...known }: Electorate): Judgemen
   if (now.length < needed) return { verdict: "cut off", ...nothing };
   const kinds = [...new Set(now.flatMap((name) => watched[name]?.up ?? []))].sort();
   const lastPath = kinds.find((kind) => reached(kind).length < needed) ?? null;
-  const lastVoters = now.length === needed ? [...now].sort() : [];
+  const lastVoters = now.length === needed ? now.toSorted() : [];
   const isLast = lastPath !== null || lastVoters.length > 0;
   return { verdict: isLast ? "last" : "spare", lastPath, lastVoters };
 }

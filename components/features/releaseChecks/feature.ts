@@ -111,7 +111,7 @@ async function check(start: RunStart, end: RunEnd): Promise<Notice[]> {
 
 /** Probes once more before busy workers may switch by themselves, and reports a rollback or second leader in this run. */
 async function lateNotices({ rolloutGuard, tasks, runDeploy }: RunEnd): Promise<Notice[]> {
-  if ([...tasks.values()].some(restarts)) await rolloutGuard?.checkFleet({ isLast: true });
+  if (tasks.values().some(restarts)) await rolloutGuard?.checkFleet({ isLast: true });
   if (rolloutGuard?.rolledBackOn)
     return rolledBackNotices(rolloutGuard.rolledBackOn, pulumi.getStack());
   if (rolloutGuard?.lateFailure?.kind !== "leads") return [];
@@ -175,9 +175,9 @@ async function checkLeader(
     rolloutGuard?.observe(new Map([[name, facts]]));
     return facts;
   };
-  const hasOtherHosts = [...plan.hosts.values()].some(
-    (host) => host.action === "deploy" && !tasks.has(host.name),
-  );
+  const hasOtherHosts = plan.hosts
+    .values()
+    .some((host) => host.action === "deploy" && !tasks.has(host.name));
   runProgress.begin("leader");
   const until = Date.now() + LEADER_SECONDS * 1000;
   runProgress.waitFor([{ what: "it to serve a claim", hosts: [name], end: until }]);

@@ -27,7 +27,7 @@ export function renderJoinPolicy(policy: JoinPolicy): string {
     generation: policy.generation,
     keysExpire: policy.keysExpire,
     joinsPerHour: policy.joinsPerHour,
-    inventory: [...policy.inventory].sort(),
+    inventory: policy.inventory.toSorted(),
     secretFile: JOIN_SECRET,
     identityFile: JOIN_IDENTITY,
     issuerFile: GUEST_ISSUER,

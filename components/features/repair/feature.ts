@@ -165,7 +165,7 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
       const isPartial =
         process.env["P2P_LIMIT"] !== undefined ||
         engineCommand().selection !== undefined ||
-        [...end.results.values()].some(({ activateDecision }) => activateDecision === LEFT_OUT);
+        end.results.values().some(({ activateDecision }) => activateDecision === LEFT_OUT);
       const hasSource = config.source !== null;
       const run = { inputs, stackFile, now, isPartial, hasSource, rollbacks };
       repair = afterUp(repair, end, run);

@@ -56,7 +56,7 @@ export function leadingMembers(
     ? result.activateDecision.kind !== "in-order" && !isActivated(result) && !isPlanned(result)
     : members.get(planned)?.isCurrent === false;
   const isForwarded = (name: string): boolean =>
-    [...trustedFacts.values()].some((facts) => facts?.paths?.watched[name]?.up.length);
+    trustedFacts.values().some((facts) => facts?.paths?.watched[name]?.up.length);
   return (successorWaits ? former : [])
     .map(({ host }) => host)
     .filter((name) => members.get(name)?.isCurrent === false)

@@ -70,7 +70,7 @@ export function findHostDevices(sources: DeviceSources): HostDevices {
     Boolean(previous.tailnet.teamDevices?.[name] ?? previous.devices[name]) ||
     // After a lost state, only the policy remembers a stopped host.
     admitted.includes(writtenAddress(name, sources) ?? "") ||
-    [...hostReports.values()].some((facts) => counts(facts, name));
+    hostReports.values().some((facts) => counts(facts, name));
   return new Map(
     [...plan.hosts.values()]
       .filter((host) => !isGone(host) && isNode(host))

@@ -133,7 +133,7 @@ export function canonical(value: unknown): string {
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) {
     const items = value.map(sorted);
-    return items.every((item) => typeof item === "string") ? [...items].sort() : items;
+    return items.every((item) => typeof item === "string") ? items.toSorted() : items;
   }
   if (value === null || typeof value !== "object") return value;
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));

@@ -88,7 +88,7 @@ function missingIn(others: readonly Rule[], rules: readonly Rule[]): Rule[] {
 
 /** Returns a line such as `tag:a → tag:b: tcp:8770`. */
 function ruleText({ sources, destinations, ports, ssh }: Rule): string {
-  const sorted = [...ports].sort((one, other) => one.first - other.first);
+  const sorted = ports.toSorted((one, other) => one.first - other.first);
   const what = ssh
     ? `Tailscale SSH as ${ssh.logins.join(", ")} (${ssh.action})`
     : portsText(sorted) || "no TCP or UDP port";

@@ -74,7 +74,7 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
       const isRevoked = (node: string): boolean => revocationOf(node) === "now";
       if (isRemoval) {
         const seen = new Map([...end.tasks].map(([name, { facts }]) => [name, facts]));
-        const stays = [...end.results.values()].some(isDeferred);
+        const stays = end.results.values().some(isDeferred);
         await tunnels.publish(seen, stays ? (node) => !isRevoked(node) : keptIfHeld());
       }
       // A pass of `fleet repair` removes no host, so it keeps every tunnel that is not revoked.

@@ -19,7 +19,7 @@ export function isLeaderless(
   if (plan.coordinator === null || !last || awaitsFirst) return false;
   const trusted = trustedFactsAmong(shardPlan, tasks);
   const own = new Map(tasks.map(({ name, facts }) => [name, facts]));
-  if (![...trusted.values()].some((facts) => facts?.release.good)) return false;
+  if (!trusted.values().some((facts) => facts?.release.good)) return false;
   const named = [...trusted].flatMap(([name, facts]) => follows(name, facts) ?? []);
   return ![plan.coordinator, last, ...trusted.keys(), ...named].some(
     (name) => leads(name, own.get(name)) || isSeenLeading(name, trusted, own.get(name)),

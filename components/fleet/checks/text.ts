@@ -48,7 +48,7 @@ export function groupChecks(checks: readonly OpenCheck[]): FailedCheck[] {
   const keyOf = (check: OpenCheck): string =>
     [check.kind, check.name, check.direction, causeOf(check)].join(" ");
   const order = (check: OpenCheck): string => `${keyOf(check)} ${check.host}`;
-  const sorted = [...checks].sort((a, b) => (order(a) < order(b) ? -1 : 1));
+  const sorted = checks.toSorted((a, b) => (order(a) < order(b) ? -1 : 1));
   return groupBy(sorted, keyOf, ([first], members) => {
     const { kind, name, direction, reason } = first;
     const hosts = members.map(({ host }) => host);

@@ -41,9 +41,9 @@ export async function endPreview(
   const { selection } = engineCommand();
   const limit = config.limit.filter((pattern) => pattern !== NO_HOST);
   const withdrawn = await withdrawnCodeWarnings(start, end);
-  const undoes = [...end.tasks.values()].some(
-    ({ activate, facts }) => facts && undoesRollback(activate.spec, facts),
-  );
+  const undoes = end.tasks
+    .values()
+    .some(({ activate, facts }) => facts && undoesRollback(activate.spec, facts));
   return {
     ...plan,
     ...findings,

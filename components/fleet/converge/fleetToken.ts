@@ -93,8 +93,7 @@ export function settleToken(
   for (const note of tokenNotes(decision, config)) warn(note);
   const atOnce = decision.change === "at once";
   const { required, missing } = decision;
-  if ([...required.values()].every((digest) => digest === configured))
-    return { goals, atOnce, missing };
+  if (required.values().every((digest) => digest === configured)) return { goals, atOnce, missing };
   const requiredToken = (node: string) => required.get(node) ?? null;
   return {
     goals: rebuildGoals(goals, plan, probes, { ...options, requiredToken }),

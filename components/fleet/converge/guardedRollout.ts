@@ -58,7 +58,7 @@ export async function guardedRollout<End extends RunEnd>(
   // A run registers a resource only once. So during an uninstall the state keeps the hook until the result is known.
   const end = await rollOut(ofCommands);
   const isLeft =
-    [...shardPlan.hosts.keys()].some((name) => end.mayStillRun(name)) ||
+    shardPlan.hosts.keys().some((name) => end.mayStillRun(name)) ||
     (!isSet(HANDLES_MACS) && (await hasInstalledMac(start, true)));
   registerGuard(isInstalled && isLeft, chain);
   return end;

@@ -50,7 +50,7 @@ export function retryNotices({ tasks, results, codeVerdicts }: RunEnd): Notice[]
   const isRetried = ({ name, activate, facts }: Task): boolean =>
     isPlanned(results.get(name)) && facts !== undefined && hasFailedBefore(activate.spec, facts);
   const retried = [...tasks.values()].filter(isRetried).map(({ name }) => name);
-  const rejection = [...results.values()].some(isPlanned)
+  const rejection = results.values().some(isPlanned)
     ? codeVerdicts?.rejection(codeVerdicts.atStart.code)
     : undefined;
   const hosts = [...new Set([...retried, ...(rejection?.hosts ?? [])])];

@@ -83,7 +83,7 @@ export async function checkContact(
   // One answer is enough, and a host that has kept its connection will most likely give it.
   const witness = daemonOnlyGoals.filter(({ name }) => !isLost(results.get(name))).slice(0, 1);
   const first = await probe(witness, start);
-  if ([...first.values()].some(factsOf)) return undefined;
+  if (first.values().some(factsOf)) return undefined;
   const others = await probe(
     daemonOnlyGoals.filter(({ name }) => !first.has(name)),
     start,

@@ -151,7 +151,7 @@ export async function report(
     },
   });
   const commits = hostCommits(end, outcomes, previous.hosts, pulumi.getStack());
-  const hasChanged = !pulumi.runtime.isDryRun() && [...tasks.values()].some(hasWork);
+  const hasChanged = !pulumi.runtime.isDryRun() && tasks.values().some(hasWork);
   const wanted = config.source?.commit ?? null;
   const withFeatures = await features.outputs(end, {
     ...planOutputs(plan, inventory, features.addresses(end)),

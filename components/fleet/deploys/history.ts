@@ -27,7 +27,7 @@ export class History {
     deploys: readonly Deploy[],
     readonly code: KnownCode,
   ) {
-    const sorted = [...deploys].sort((a, b) => compareText(a.id, b.id) || a.revision - b.revision);
+    const sorted = deploys.toSorted((a, b) => compareText(a.id, b.id) || a.revision - b.revision);
     this.all = [...new Map(sorted.map((one) => [one.id, one])).values()];
   }
 

@@ -58,9 +58,9 @@ export function deploysOfWorkers(deploys: Deploys, upTo: string | undefined): De
 function narrowedTo({ to: left }: Deploy, deploys: Deploys, request: RollbackRequest): Deploy {
   const { pin, now, operator } = request;
   const { id, commit } = left;
-  const isTried = [...deploys.hostReports.hosts.values()].some(
-    (facts) => switchOfRun(facts)?.commit === commit,
-  );
+  const isTried = deploys.hostReports.hosts
+    .values()
+    .some((facts) => switchOfRun(facts)?.commit === commit);
   const isNamed = commit !== null && (commit === pin || isTried) && !deploys.fleet.knows(commit);
   const from = { id, commit: isNamed ? commit : null };
   const way = { from, to: deploys.ofMostVoters };

@@ -63,7 +63,7 @@ function waitingCode(
 ): string | undefined {
   const isBehind = (name: string): boolean =>
     codeVerdicts?.getsNewCode(name) === true && !isActivated(results.get(name));
-  if (![...tasks.keys()].some(isBehind)) return undefined;
+  if (!tasks.keys().some(isBehind)) return undefined;
   return config.source ? `commit ${shortCommit(config.source.commit)}` : "the new packages";
 }
 

@@ -29,7 +29,7 @@ export function machineConflicts(entries: readonly ProbedEntry[]): Map<string, C
   );
   return new Map(
     machines.flatMap((members) => {
-      const [keeper] = [...members].sort(byRightToMachine);
+      const [keeper] = members.toSorted(byRightToMachine);
       return members.flatMap((entry) => {
         const conflict = conflictOf(entry, keeper ?? entry);
         return conflict ? [[entry.name, conflict] as const] : [];

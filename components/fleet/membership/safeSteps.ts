@@ -19,7 +19,7 @@ export function safeSteps(running: Running, wanted: WantedVoters): string[][] | 
       const step = withVoters(wanted, voters);
       const change = planVoterChange(from, step);
       if (change.kind === "unsafe") continue;
-      if (voters.join() === [...wanted.voters].sort().join()) return [voters];
+      if (voters.join() === wanted.voters.toSorted().join()) return [voters];
       if (change.waiting.length > 0) continue;
       seen.add(voters.join());
       const rest = search({ ...change.after, reached: step.effective });
@@ -50,5 +50,5 @@ function candidates(from: readonly string[], goal: readonly string[]): string[][
     ...shorter.flatMap((rest) => joining.map((name) => [...rest, name])),
     ...joining.map((name) => [...from, name]),
     ...shorter,
-  ].map((voters) => [...voters].sort());
+  ].map((voters) => voters.toSorted());
 }

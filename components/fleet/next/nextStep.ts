@@ -77,7 +77,7 @@ export function sortSteps(steps: readonly NextStep[]): NextStep[] {
   const keyOf = ({ effect, advice, command, or = [] }: NextStep): string =>
     JSON.stringify([effect === "manual" || !command ? advice : "", command, or]);
   return groupBy(
-    [...steps].sort((a, b) => rankOfStep(a) - rankOfStep(b)),
+    steps.toSorted((a, b) => rankOfStep(a) - rankOfStep(b)),
     keyOf,
     ([first], same) =>
       same.some(({ isAlwaysShown }) => isAlwaysShown) ? { ...first, isAlwaysShown: true } : first,

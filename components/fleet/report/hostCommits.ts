@@ -85,9 +85,9 @@ function busyCanaries(
   { tasks, results, codeVerdicts }: RunEnd,
   outcomes: readonly Outcome[],
 ): string[] {
-  const hasCanaryFailed = [...results.values()].some(
-    ({ activate }) => activate.kind === "verdict" && activate.verdict.failedChecks,
-  );
+  const hasCanaryFailed = results
+    .values()
+    .some(({ activate }) => activate.kind === "verdict" && activate.verdict.failedChecks);
   if (hasCanaryFailed) return [];
   const untried = outcomes.filter(
     ({ host, code }) => code !== LIMITED.code && codeVerdicts?.lacksTrial(host),

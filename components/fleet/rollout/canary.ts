@@ -97,7 +97,7 @@ export function byPreference(hosts: readonly CanaryHost[]): CanaryHost[] {
     ]
       .map((applies) => (applies ? "1" : "0"))
       .join("");
-  return [...hosts].sort((a, b) => (drawbacks(a) + a.name < drawbacks(b) + b.name ? -1 : 1));
+  return hosts.toSorted((a, b) => (drawbacks(a) + a.name < drawbacks(b) + b.name ? -1 : 1));
 }
 
 function waitFor(peers: readonly CanaryHost[]): CanaryChoice {

@@ -11,7 +11,7 @@ import { type VoterCount, type QuorumGuard } from "./quorumGuard";
 export function relaySetsOf({ hosts }: FleetPlan): string[][] {
   const sets = [...hosts.values()]
     .flatMap((host) => (host.action === "deploy" ? [host.relays, host.mailboxes] : []))
-    .map((relays) => [...relays].sort());
+    .map((relays) => relays.toSorted());
   return [...new Map(sets.map((relays) => [relays.join(), relays])).values()];
 }
 

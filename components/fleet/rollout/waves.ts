@@ -40,7 +40,7 @@ export interface Restarts {
 }
 
 export function orderRestarts(restarts: readonly Restart[]): Restarts {
-  const sorted = [...restarts].sort(
+  const sorted = restarts.toSorted(
     (a, b) =>
       Number(b.isMisnamed ?? false) - Number(a.isMisnamed ?? false) ||
       Number(b.killsDaemons ?? false) - Number(a.killsDaemons ?? false) ||

@@ -125,7 +125,7 @@ function partsOf({ drift, commit, hasPackages, hasSecrets }: HostChange) {
 }
 
 function and(parts: readonly string[]): string {
-  const sorted = [...parts].sort();
+  const sorted = parts.toSorted();
   const last = sorted.pop() ?? "";
   return sorted.length === 0 ? last : `${sorted.join(", ")} and ${last}`;
 }

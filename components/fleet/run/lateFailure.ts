@@ -99,7 +99,7 @@ export class LateFailureDetector {
     const own = found.get(leader);
     const reports = new Map([...found].filter(([name]) => this.trustedHosts.includes(name)));
     const isProbed = this.before.get(leader) !== undefined;
-    if (isProbed ? !found.has(leader) : ![...reports.values()].some(Boolean)) return;
+    if (isProbed ? !found.has(leader) : !reports.values().some(Boolean)) return;
     this.isLeaderUp = own ? isAlive(leader, own) : !isProbed && isSeenAlive(leader, reports);
     const last = this.absences.at(-1);
     if (!this.isLeaderUp || (own && !leads(leader, own))) this.leaderLeaves(now);

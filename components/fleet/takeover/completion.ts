@@ -55,9 +55,9 @@ export function completionNotices(
 
 /** Offers `p2p:tailnet` to a team whose hosts are on a tailnet already. */
 function tailnetStep({ config, plan }: RunStart, stack: string, option: string): Notice[] {
-  const isOnTailnet = [...plan.hosts.values()].some(
-    (host) => host.action === "deploy" && host.addresses.tailscale !== null,
-  );
+  const isOnTailnet = plan.hosts
+    .values()
+    .some((host) => host.action === "deploy" && host.addresses.tailscale !== null);
   if (config.tailnet || !isOnTailnet) return [];
   const reason = `runs can add new hosts to your tailnet, while your own devices stay as they are: \`pulumi config set --secret ${option} tailscale:apiKey\`, \`${commandLine({ stack }, "pin", "tailscale")}\`, and then \`${commandLine({ stack }, "up")}\``;
   return [{ light: "green", reason }];

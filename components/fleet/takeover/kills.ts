@@ -59,7 +59,7 @@ export function unprobedOldLeader(
   { tasks, members }: RunEnd,
 ): string | undefined {
   const facts = new Map([...tasks].map(([name, task]) => [name, task.facts]));
-  const hasOld = [...facts.values()].some((found) => found?.oldDaemon);
+  const hasOld = facts.values().some((found) => found?.oldDaemon);
   if (!config.takeover || !(hasOld || config.inventoryCopy === "whole")) return undefined;
   const { leaders, indirect, followers } = judgeLeadership({ planned: plan.coordinator, facts });
   if (leaders.length > indirect.length || followers.every(({ leader }) => leader === null))

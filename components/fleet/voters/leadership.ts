@@ -182,7 +182,7 @@ function stateOf(
 /** Returns whether it is certain that nobody leads. It is not if the host that should lead may do so out of sight. */
 function isLeaderless(reports: readonly Report[], { planned, facts }: LeaderObservation): boolean {
   const isDown = (found: Facts | undefined) => found !== undefined && !hasDaemon(found);
-  if (planned === null) return reports.length > 0 || [...facts.values()].every(isDown);
+  if (planned === null) return reports.length > 0 || facts.values().every(isDown);
   // The leader belongs to another stack, whose run judges it.
   if (!facts.has(planned))
     return reports.length > 0 && reports.every(({ follows }) => follows === null);

@@ -18,7 +18,7 @@ export function successorOf(
     const own = facts.get(name);
     const hasCopy = own
       ? !!own.transfers.copies?.standby
-      : [...facts.values()].some((found) => found?.paths?.watched[name]?.standby);
+      : facts.values().some((found) => found?.paths?.watched[name]?.standby);
     return (own ? isAlive(name, own) : host.selfManaged && isSeenAlive(name, facts))
       ? { name, hasCopy, isFree: own !== undefined && trainingOf(own).length === 0 }
       : [];
@@ -26,7 +26,7 @@ export function successorOf(
   const best = able.find(({ hasCopy }) => hasCopy) ?? able.find(({ isFree }) => isFree) ?? able[0];
   if (!best) return undefined;
   const planned =
-    [...hosts.values()].find((host) => host.action === "deploy" && host.coordinator)?.name ?? null;
+    hosts.values().find((host) => host.action === "deploy" && host.coordinator)?.name ?? null;
   return {
     name: best.name,
     hasCopy: best.hasCopy,

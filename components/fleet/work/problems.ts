@@ -80,7 +80,7 @@ function isExpected(facts: HostFacts | undefined, ...kinds: JobKind[]): boolean 
 }
 
 function isAnyExpected({ facts, isPartial = false }: WorkView, ...kinds: JobKind[]): boolean {
-  return isPartial || [...facts.values()].some((found) => isExpected(found, ...kinds));
+  return isPartial || facts.values().some((found) => isExpected(found, ...kinds));
 }
 
 const withError = (text: string, error: string | null): string =>

@@ -40,7 +40,7 @@ function zoneNames(account: Account, name: string, type: string, edge: string): 
   const zone = account.zoneOf(name);
   if (zone === undefined) return NOTHING;
   if (records.length === 0) {
-    const hasBelow = [...account.records.values()].some((one) => one.name.endsWith(`.${name}`));
+    const hasBelow = account.records.values().some((one) => one.name.endsWith(`.${name}`));
     return { answers: [], exists: hasBelow || name === zone.name };
   }
   const proxied = records.some((one) => one.proxied && ADDRESS_TYPES.includes(one.type));

@@ -50,7 +50,7 @@ export function serviceTokenOf(
 ): ServiceToken | undefined {
   const [id, secret] = [headers[ID_HEADER], headers[SECRET_HEADER]];
   if (typeof id !== "string" || typeof secret !== "string") return undefined;
-  const token = [...account.serviceTokens.values()].find(({ clientId }) => clientId === id);
+  const token = account.serviceTokens.values().find(({ clientId }) => clientId === id);
   return token !== undefined && isValid(token, secret, now) ? token : undefined;
 }
 

@@ -155,5 +155,5 @@ export function mustWrite(old: ResourceState, next: ResourceState): boolean {
 }
 
 function sameSet(a: string[] = [], b: string[] = []): boolean {
-  return a.length === b.length && [...a].sort().join("\n") === [...b].sort().join("\n");
+  return a.length === b.length && a.toSorted().join("\n") === b.toSorted().join("\n");
 }

@@ -45,7 +45,7 @@ export function withPrefetch(
   const stopping = tasks.flatMap(({ name, handover }) => (handover === "from" ? name : []));
   const hasForwarder = (name: string): boolean =>
     Boolean(seen.get(name)?.paths) ||
-    [...trustedFacts.values()].some((facts) => facts?.paths?.watched[name]?.up.length);
+    trustedFacts.values().some((facts) => facts?.paths?.watched[name]?.up.length);
   const members = [...new Set([...former, ...stopping])].filter(
     (name) => !isGone(plan.hosts.get(name)),
   );

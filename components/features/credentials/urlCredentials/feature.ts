@@ -36,7 +36,7 @@ export const urlCredentialsFeature: Feature = async ({ config, plan, previous })
 };
 
 function hasLoginInEnvironment({ hosts }: FleetPlan): boolean {
-  return [...hosts.values()].some(
-    (host) => host.action === "deploy" && Object.values(host.environment).some(hasLogin),
-  );
+  return hosts
+    .values()
+    .some((host) => host.action === "deploy" && Object.values(host.environment).some(hasLogin));
 }

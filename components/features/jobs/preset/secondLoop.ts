@@ -33,7 +33,7 @@ export function suppliesLoop(origins: readonly PresetValue[] = []): boolean {
 export function secondLoop(seen: Seen): SecondLoop | undefined {
   const hosts = [...seen].flatMap(([name, facts]) => (facts?.ownLoops?.length ? [name] : []));
   if (hosts.length === 0) return undefined;
-  const isHeld = ![...seen.values()].some((facts) => facts?.teamServices?.[LOOP_NAME]?.wanted);
+  const isHeld = !seen.values().some((facts) => facts?.teamServices?.[LOOP_NAME]?.wanted);
   const state = isHeld ? "is not started, because there is" : "runs beside";
   const [ending] = hosts.sort().flatMap((host) => {
     const loops = seen.get(host)?.ownLoops ?? [];

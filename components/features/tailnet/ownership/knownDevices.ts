@@ -258,7 +258,7 @@ function ownerToRecord(
 ): Pick<DeviceRecord, "owner" | "tags"> {
   if (recorded && recorded.owner !== "unknown" && !reported)
     return { owner: recorded.owner, tags: recorded.tags };
-  const tags = [...device.tags].sort();
+  const tags = device.tags.toSorted();
   if (owner !== "ours") return { owner: owner === "team" ? owner : "unknown", tags };
   const ourTags = [...marks.tags, ...(recorded?.owner === "ours" ? recorded.tags : [])];
   return { owner, tags: tags.filter((tag) => ourTags.includes(tag)) };

@@ -43,7 +43,7 @@ export const leaderGuardFeature: Feature = (start) => {
   const leader = guardedLeader(start);
   const mistakes = leader === undefined ? [] : mistakesAgainst(leader, start);
   if (leader !== undefined && mistakes.length > 0) refuse(leader, mistakes, start);
-  const hasDaemons = [...plan.hosts.values()].some(({ action }) => action === "deploy");
+  const hasDaemons = plan.hosts.values().some(({ action }) => action === "deploy");
   const reason = "the inventory names no leader, so no host gets work";
   return Promise.resolve({
     notices: () =>

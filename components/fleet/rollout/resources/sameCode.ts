@@ -36,7 +36,7 @@ export async function withWantedCode(
   draftTasks: () => readonly Task[],
 ): Promise<{ readonly probes: Probes; readonly codeDigest?: string }> {
   const seen = new Map([...probes].map(([name, probe]) => [name, factsOf(probe)]));
-  if (![...seen.values()].some((facts) => facts?.daemonCode)) return { probes };
+  if (!seen.values().some((facts) => facts?.daemonCode)) return { probes };
   const voters = voterFactsOf(start.shardPlan, seen);
   const reported = [...voters.values()].flatMap(({ daemonCode }) => daemonCode ?? []);
   // Through a symlink out of those paths, the daemon may use files that the digest does not cover.

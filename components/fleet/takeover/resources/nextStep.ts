@@ -209,9 +209,9 @@ function firstWorker(old: readonly Task[]): Task | undefined {
 }
 
 function secondStageSettings({ config, plan }: RunStart): string[] {
-  const needsRelay = [...plan.hosts.values()].some(
-    (host) => host.action === "deploy" && (host.relay || host.transport.kind === "none"),
-  );
+  const needsRelay = plan.hosts
+    .values()
+    .some((host) => host.action === "deploy" && (host.relay || host.transport.kind === "none"));
   return [
     "pulumi config set p2p:inventoryCopy without-ssh",
     "pulumi config set --path p2p:paths.enabled true",
