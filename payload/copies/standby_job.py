@@ -28,7 +28,7 @@ from copies.copy_host import Host
 from copies.copy_receipts import stamp_of
 from copies.copy_rules import WHOLE_SOURCE, CopyError, SourceBusy, Standby
 from copies.copy_source import Listing, Source
-from copies.copy_space import Limit, exceeded_job_limit, free_space
+from copies.copy_space import Limit, exceeded_job_limit, free_space, space_below_cap
 from copies.move_terms import is_last_leader, renumber
 from copies.standby_manifest import Manifest
 from copies.standby_retention import TRAINING_FILES, has_halved
@@ -275,7 +275,11 @@ class StandbyJob(StoreJob):
             ids = store.ids if self.source.name == store.record.get("source") else []
         if ids != store.ids:
             store.update({"ids": ids})
-        store.publish(self.source.name, self.position.term, checked, self.standby.generations)
+        keep = self.standby.generations
+        if self.standby.is_chosen and space_below_cap(store.folder) < 0:
+            # Further generations could take the disk to where the daemon deletes games.
+            keep = min(keep, max(2, store.hours_kept()))
+        store.publish(self.source.name, self.position.term, checked, keep)
         if store.has_loss or store.is_loss_accepted:
             store.update({"isEmptied": False, "isAccepting": False, "loss": None})
             # The leader serves no files until it learns that the loss is over, so tell it now.

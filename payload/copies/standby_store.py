@@ -103,9 +103,13 @@ def link_or_copy(source: str, target: str) -> None:
         atomic.flush(target)
 
 
+def hour_of(generation: str) -> str:
+    return generation.split("-")[1][:HOUR_LENGTH]
+
+
 def outdated(names: list[str], keep: int) -> list[str]:
     """Returns the expired generations: all but the newest of each of the last `keep` hours."""
-    last_of_hour = {name.split("-")[1][:HOUR_LENGTH]: name for name in names}
+    last_of_hour = {hour_of(name): name for name in names}
     newest = sorted(last_of_hour.values())[-keep:]
     return [name for name in names if name not in newest]
 
@@ -222,6 +226,10 @@ class Store:
         unpinned = [one for one in self._names() if not self._is_pinned(one)]
         for old in set(outdated(unpinned, keep)) - {name}:
             shutil.rmtree(os.path.join(self.generations, old))
+
+    def hours_kept(self) -> int:
+        """Counts the hours that have a generation which can expire."""
+        return len({hour_of(name) for name in self._names() if not self._is_pinned(name)})
 
     def remove_generations(self) -> None:
         """Removes all generations but the pinned ones."""
