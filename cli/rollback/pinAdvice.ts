@@ -48,7 +48,7 @@ function pinStep(target: string, { stack, commit, writtenTo, keptDeploy }: Stack
   if (keptDeploy !== undefined)
     return {
       advice:
-        "The other hosts keep the last deploy, and the next up ships it here again. If its code is at fault, take it back everywhere",
+        "The other hosts keep the last deploy, and the next up does not bring it back here. If its code is at fault, take it back everywhere",
       command: commandLine({ stack, deployId: keptDeploy }, "rollback"),
       or: [{ advice: `pin ${pin}, so that the next up takes every host there`, command }],
       ...BY_HAND,

@@ -112,6 +112,9 @@ describe("a rollback", () => {
   it("offers the whole fleet's rollback, and not the pin, after that of one named worker", async () => {
     const { steps } = await run("rollback w3 --yes");
     expect(steps).toMatchObject([{ advice: expect.stringMatching(/^The other hosts keep/) }]);
+    expect(steps[0]?.advice).toContain("the next up does not bring it back here");
+    await run("up --yes --skip-preview");
+    expect(runs("h2", "w3")).toEqual([2, 1]);
     await run(`${typed(steps[0]?.command)} --yes --write`);
     expect(runs("h2", "h3", "w3")).toEqual([1, 1, 1]);
   });
