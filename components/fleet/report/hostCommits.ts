@@ -35,7 +35,8 @@ export function hostCommits(
       return { host, commit: null, daemon: null, stored: previousHosts[host]?.commit ?? undefined };
 
     const wantedCommit = commitOf(task.activate.spec.release);
-    const wasActivated = isActivated(end.results.get(host)) && !task.heldRelease;
+    const hasHadTurn = isActivated(end.results.get(host));
+    const wasActivated = hasHadTurn && !task.heldRelease;
     if (wasActivated && wantedCommit !== null) return { host, commit: wantedCommit, daemon: null };
 
     // The run has not switched this host to a commit, so the probe's facts say where it stands.
@@ -47,7 +48,7 @@ export function hostCommits(
       daemon: kind === "planned" && restarts(task) ? daemonAction : null,
       ...switchInProgress(facts, commit),
       release: task.activate.spec.digest,
-      ...deferringJobs(facts, host, stack),
+      ...(!hasHadTurn && deferringJobs(facts, host, stack)),
       ...(canaries.includes(host) && { isBusyCanary: true }),
     };
   });

@@ -49,6 +49,15 @@ describe("after the leader has died", () => {
     expect(world.takeHarms()).toEqual(["the training on h3 is ended"]);
   });
 
+  it("a successor whose release is held does not wait for the job that the run has ended", async () => {
+    world.fleet.hosts.faults.set("h3", "training");
+    world.fleet.leader = "h3";
+    pinned(world, "good");
+    const screen = await screenOf("up --limit h3 --end-jobs");
+    expect(screen).toMatch(/^Leader: h3$[^]*new code waits/m);
+    expect(screen).not.toContain("h3 waits for training");
+  });
+
   it("a successor that has restarted as a follower is not taken to be starting", async () => {
     world.suffer({
       on: ["h3"],
