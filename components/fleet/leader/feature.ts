@@ -9,6 +9,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../hosts/plan/action";
 import { sha256 } from "../../host/digest";
+import { matchesLimit } from "../common/limit";
 import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
 import { type Notice, notice, withAdvice } from "../conditions/notice";
@@ -43,8 +44,11 @@ const QUEUE_REFUSES = condition({
   step: () => restartByRun(),
 });
 
-/** @param ships names what that run would also bring to the hosts that this one has left out */
-function restartByRun(ships?: string): NextStep {
+/**
+ * @param ships names what that run would also bring to the hosts that this one has left out
+ * @param isLeftOut true if the limit has kept the leader from its restart, and no other host's trouble has
+ */
+function restartByRun(ships?: string, isLeftOut = false): NextStep {
   const advice =
     "Restart the leader with a run on all hosts, so that it gives work to the new ones";
   const step = ships
@@ -53,7 +57,7 @@ function restartByRun(ships?: string): NextStep {
         ALL_HOSTS,
       )
     : change(advice, ALL_HOSTS);
-  return { ...step, isConsequence: true };
+  return isLeftOut ? step : { ...step, isConsequence: true };
 }
 
 /** Names the code that some host lacks after this run, if there is any. */
@@ -100,7 +104,10 @@ export const leaderFeature: Feature = (start) => {
       const queue = queueAfter(end);
       for (const reason of queue.notices) {
         const found = notice(QUEUE_REFUSES, reason, queue.isRefusing ? "yellow" : "green");
-        const step = queue.isRefusing ? restartByRun(waitingCode(start, end)) : undefined;
+        const isLeftOut = !matchesLimit(plan.coordinator ?? "", config.limit);
+        const step = queue.isRefusing
+          ? restartByRun(waitingCode(start, end), isLeftOut)
+          : undefined;
         notices.push(
           queue.toRestart === undefined ? { ...found, step } : withRestart(found, queue.toRestart),
         );
