@@ -15,7 +15,7 @@ const SERVICE = factsInOrder(
   { node: "", files: [] } as unknown as PreparePresent,
   {
     digest: "d1",
-    release: { service: "", files: [], launch: { argv: [] } },
+    release: { service: "", files: [], launch: { argv: [], environment: {} }, secrets: {} },
   } as unknown as ActivatePresent,
 );
 const down = (changes: Partial<Facts>): Partial<Facts> => ({

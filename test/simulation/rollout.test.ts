@@ -256,7 +256,7 @@ describe("the leader", () => {
     stack.entries = { ...others, h0: h1 };
     [stack.leader, stack.voters] = ["h0", ["h0", "h2", "h3"]];
     const { said } = await stack.preview();
-    expect(said).toContain("h1 is renamed to h0");
+    expect(said).toContain("h1 cannot be renamed while it leads");
     expect(said).not.toContain("still has its flag");
   });
 

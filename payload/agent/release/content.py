@@ -13,9 +13,27 @@ class Launch(TypedDict):
 
 class File(TypedDict):
     path: str
+    text: str
+    digest: str
 
 
-class Release(TypedDict):
+class Program(TypedDict):
+    environment: dict[str, str]
+
+
+class Service(TypedDict):
+    name: str
+    service: str
+    program: Program
+    digest: str
+
+
+class OptionalParts(TypedDict, total=False):
+    # These are the team's services, which run beside the daemon.
+    services: list[Service]
+
+
+class Release(OptionalParts):
     user: str
     launch: Launch
     files: list[File]

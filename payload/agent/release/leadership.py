@@ -19,6 +19,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+    from agent.release.content import File, Launch, Service
+
 FLAG = "RINGRIFT_IS_COORDINATOR"
 LEADER = "P2P_FLEET_LEADER"
 VARIABLES = (
@@ -57,7 +59,7 @@ def carry(release: dict[str, Any], source: dict[str, Any]) -> dict[str, Any]:
     result = dict(release, launch=carry_launch(release["launch"], source["launch"]))
     has_peers = shares_network(release["launch"], source["launch"])
     keys = NODE_CONF_KEYS + (NODE_CONF_PEERS if has_peers else ())
-    result["files"] = [carry_node_conf(one, source, keys) for one in release["files"]]
+    result["files"] = [carry_node_conf(one, source["files"], keys) for one in release["files"]]
     if "secrets" in source:
         result["secrets"] = source["secrets"]
     services = {one["name"]: one for one in release.get("services", [])}
@@ -84,7 +86,7 @@ def with_secret_variables(release: dict[str, Any], source: dict[str, Any]) -> di
     return carry(release, dict(release, secrets=secrets)) if "secrets" in release else release
 
 
-def carry_launch(launch: dict[str, Any], source: dict[str, Any]) -> dict[str, Any]:
+def carry_launch(launch: Launch, source: Launch) -> Launch:
     has_peers = shares_network(launch, source)
     names = (*VARIABLES, SEEDS) if has_peers else VARIABLES
     environment = {
@@ -96,10 +98,10 @@ def carry_launch(launch: dict[str, Any], source: dict[str, Any]) -> dict[str, An
     if has_peers:
         daemon = carry_peers(daemon, source["argv"])
     auth = [REQUIRE_AUTH] if REQUIRE_AUTH in source["argv"] else []
-    return dict(launch, argv=wrapper + daemon + auth, environment=environment)
+    return {**launch, "argv": wrapper + daemon + auth, "environment": environment}
 
 
-def shares_network(launch: dict[str, Any], source: dict[str, Any]) -> bool:
+def shares_network(launch: Launch, source: Launch) -> bool:
     """Tells whether the peers of `source` fit. With a forwarder, they are loopback addresses."""
     own, other = (value_of(one["argv"], "--advertise-host") for one in (launch, source))
     return own is not None and own == other
@@ -131,26 +133,24 @@ def daemon_at(argv: list[str]) -> int:
     return max((index for index, word in enumerate(argv) if word == PYTHON), default=0)
 
 
-def carry_node_conf(
-    file: dict[str, Any], source: dict[str, Any], keys: tuple[str, ...]
-) -> dict[str, Any]:
+def carry_node_conf(file: File, source_files: list[File], keys: tuple[str, ...]) -> File:
     if file["path"] != NODE_CONF:
         return file
-    source_text = "".join(one["text"] for one in source["files"] if one["path"] == NODE_CONF)
+    source_text = "".join(one["text"] for one in source_files if one["path"] == NODE_CONF)
     lines = {line[1]: line[0] for line in NODE_CONF_LINE.finditer(source_text) if line[1] in keys}
     text = NODE_CONF_LINE.sub(lambda line: lines.get(line[1], line[0]), file["text"])
-    return dict(file, text=text, digest=files.sha(text.encode()))
+    return {**file, "text": text, "digest": files.sha(text.encode())}
 
 
-def is_leader_only(service: dict[str, Any]) -> bool:
+def is_leader_only(service: Service) -> bool:
     return "leader" in service["program"]
 
 
-def with_digest(service: dict[str, Any], release: dict[str, Any]) -> dict[str, Any]:
+def with_digest(service: Service, release: dict[str, Any]) -> Service:
     """Recomputes a service's digest, as components/host/renderTeamServices.ts does."""
     inputs = {
         "program": service["program"],
         **{key: release[key] for key in ("user", "secrets")},
         **{key: release["launch"][key] for key in ("workingDirectory", "environment")},
     }
-    return dict(service, digest=files.digest_of(inputs))
+    return {**service, "digest": files.digest_of(inputs)}

@@ -16,6 +16,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+    from agent.release.content import Service
+
 
 def of(content: dict[str, Any]) -> list[str]:
     """Returns one digest, and for a leader a second one, of the services that only it runs."""
@@ -57,6 +59,6 @@ def own_variables(environment: dict[str, str]) -> dict[str, str]:
     }
 
 
-def outline(service: dict[str, Any]) -> list[object]:
+def outline(service: Service) -> list[object]:
     program = service["program"]
     return [service["service"], dict(program, environment=own_variables(program["environment"]))]

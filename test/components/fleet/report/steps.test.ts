@@ -46,12 +46,12 @@ it("gives a hold's own remedy, once for all hosts that have it", async () => {
   expect(recap.retry).toBe("*");
 });
 
-it("puts the leader before a dead rental, and a failed host between them", async () => {
+it("puts the leader's successor before a dead rental, and a failed host between them", async () => {
   const stack = await running();
   stack.settings["env"] = { STEP: "2" };
   stack.hosts.faults.set("w3", "off").set("h1", "off").set("w2", "full disk");
   expect(stepsIn((await stack.up()).recap).map((step) => /\b[hw]\d\b/.exec(step)?.[0])).toEqual([
-    "h1",
+    "h2",
     "w2",
     "w3",
   ]);
