@@ -103,8 +103,9 @@ export class Cell {
 }
 
 /** In an emergency, nobody changes the pin, waits for a job, or lifts a check. */
-const actsNow = ({ commands }: Step): boolean =>
+const actsNow = ({ advice, commands }: Step): boolean =>
   commands.length > 0 &&
+  !/\blet the job\b.* finish/i.test(advice) &&
   commands.every(
     (words) =>
       effectOf(words) === "changes" &&
