@@ -3,6 +3,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { Duplex } from "node:stream";
+import timers from "node:timers/promises";
 import { ask } from "../../cli/ci/forge";
 import { fetchPages, LIST_APIS } from "../../cli/shared/providerLists/fetchPages";
 import { askMonitor } from "../../components/features/monitoring/request";
@@ -102,11 +103,9 @@ let deadlines: { milliseconds: number; expire: () => void }[] = [];
 beforeAll(async () => {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   port = (server.address() as AddressInfo).port;
-  const realTimeout = setTimeout;
-  jest.spyOn(globalThis, "setTimeout").mockImplementation((callback, milliseconds = 0) => {
-    const isPause = /\bky\b.*delay/.test(new Error().stack ?? "");
-    if (isPause) pauses.push(milliseconds);
-    return realTimeout(callback, isPause ? 0 : milliseconds);
+  jest.spyOn(timers, "setTimeout").mockImplementation((milliseconds = 0) => {
+    pauses.push(milliseconds);
+    return Promise.resolve();
   });
   jest.spyOn(AbortSignal, "timeout").mockImplementation((milliseconds) => {
     const controller = new AbortController();

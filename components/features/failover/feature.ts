@@ -169,7 +169,8 @@ function settingNotices(
   standby: string | undefined,
 ): Notice[] {
   if (failover) return [overruledNotice(failover)];
-  if (!config.failover) return [];
+  // After a move to the standby, another notice has the step that chooses the next one.
+  if (!config.failover || standby === plan.coordinator) return [];
   const why = config.repair
     ? whyNoFailover(plan, standby)
     : "it is a step of fleet repair, which needs p2p:repair";

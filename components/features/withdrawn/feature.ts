@@ -47,7 +47,7 @@ export const withdrawnFeature: Feature = (start) =>
  * @param runs the caller's argument `before`, which has to include this feature
  */
 export function holdOnFolder(runs: readonly FeatureRun[], name: string, end: RunEnd) {
-  return runs.find((run) => run instanceof ReleaseHolds)?.holdOnFolder(name, end);
+  return runs.find((run) => run instanceof ReleaseHolds)?.folderHold(name, end);
 }
 
 /** Says what a run knows when it decides about each host. */
@@ -105,7 +105,7 @@ class ReleaseHolds implements FeatureRun {
     return this.next;
   }
 
-  holdOnFolder(name: string, { tasks }: RunEnd): { why: string; ofSettings?: true } | undefined {
+  folderHold(name: string, { tasks }: RunEnd): { why: string; ofSettings?: true } | undefined {
     const { commit, situation } = this;
     if (!situation) return undefined;
     const { fleet } = situation.deploys;

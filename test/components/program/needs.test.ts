@@ -15,6 +15,7 @@ const featuresIn = (source: string) =>
 /** Maps each function that looks for a run among others to the feature that starts this run. */
 const READERS = {
   accessTokenOf: "tunnelsFeature",
+  holdOnFolder: "withdrawnFeature",
   identityOf: "identityFeature",
   isChangeHeld: "membershipFeature",
   missingUrlsOf: "tunnelsFeature",
