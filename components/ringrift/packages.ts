@@ -6,7 +6,8 @@
  * boto3, paramiko, pysyncobj and swim are left out, because the daemon turns loops on if they import.
  */
 export const RINGRIFT_PACKAGES: readonly string[] = [
-  "torch>=2.0",
+  // RingRift calls torch.jit.script, which 2.16 has removed. With that torch, even the daemon crashes at its start.
+  "torch>=2.0,<2.16",
   "numpy>=1.21",
   "fastapi>=0.100",
   "prometheus_client",

@@ -1,5 +1,5 @@
 """
-Decides what an open range of torch and NumPy means on this host, and whether torch fits its disk.
+Decides what a range of torch and NumPy means on this host, and whether torch fits its disk.
 Left to itself, pip takes the newest torch, and replaces an image's NumPy for a newer SciPy.
 """
 
@@ -16,7 +16,12 @@ from agent.system import files
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Mapping
+    from typing import Optional, Tuple
 
+    # The oldest version, and the first one that is too new.
+    Range = Tuple[Tuple[int, ...], Optional[Tuple[int, ...]]]
+
+RANGE = re.compile(r"\w+ *>= *([\d.]+)(?: *, *< *([\d.]+))?")
 # Later builds use CUDA 13, which needs driver 580. Only those exist for Python 3.15, and only
 # those have CUDA on aarch64.
 FIRST_FOR_CUDA_13 = (2, 11)
@@ -31,30 +36,36 @@ CLEAN_UP_PERCENT = 88
 CLEANED_UP = ("data/selfplay/*", "data/games/synced/*", "data/games/*selfplay*.db")
 
 
-def lower_bound(lines: list[str], name: str) -> tuple[int, ...] | None:
-    """Returns a package's oldest version, if the requirements say nothing else about it."""
+def range_of(lines: list[str], name: str) -> Range | None:
+    """Returns a package's range, if the requirements say nothing else about it."""
     own = [one for one in lines if distributions.name_of(requirements.unconstrained(one)) == name]
-    found = re.fullmatch(r"\w+ *>= *([\d.]+)", own[0]) if len(own) == 1 else None
-    return distributions.numbers(found.group(1)) if found else None
+    found = RANGE.fullmatch(own[0]) if len(own) == 1 else None
+    if not found:
+        return None
+    return distributions.numbers(found[1]), distributions.numbers(found[2]) if found[2] else None
 
 
 def keeps(name: str, lines: list[str], versions: Mapping[str, str | None]) -> bool:
-    """Tells whether the installed version of a package lies in its open range."""
-    oldest, version = lower_bound(lines, name), versions.get(name)
-    return bool(oldest and version and distributions.numbers(version) >= oldest)
+    """Tells whether the installed version of a package lies in its range."""
+    allowed, version = range_of(lines, name), versions.get(name)
+    if not allowed or not version:
+        return False
+    (oldest, too_new), installed = allowed, distributions.numbers(version)
+    return installed >= oldest and (too_new is None or installed < too_new)
 
 
 def is_due(lines: list[str], versions: Mapping[str, str | None]) -> bool:
     """Tells whether pip is going to choose a torch. Options may lead to a build of any kind."""
     has_options = any(one.startswith(("--", "-i", "-f")) for one in lines)
-    is_open = lower_bound(lines, "torch") is not None
-    return is_open and not has_options and not keeps("torch", lines, versions)
+    has_range = range_of(lines, "torch") is not None
+    return has_range and not has_options and not keeps("torch", lines, versions)
 
 
 def constraints(lines: list[str], versions: Mapping[str, str | None]) -> list[str]:
     """Returns what pip has to observe besides `lines`. `versions` are the installed ones."""
-    if is_due(lines, versions):
-        return [FOR_CUDA_12] if (lower_bound(lines, "torch") or ()) < FIRST_FOR_CUDA_13 else []
+    allowed = range_of(lines, "torch")
+    if allowed and is_due(lines, versions):
+        return [FOR_CUDA_12] if allowed[0] < FIRST_FOR_CUDA_13 else []
     is_pair = keeps("torch", lines, versions) and keeps("numpy", lines, versions)
     return [f"numpy=={versions['numpy']}"] if is_pair else []
 

@@ -160,6 +160,7 @@ describeUnless(Box.obstacle())("a new version of our own files", () => {
       "p2p_fleet_data_guard.pth",
       "p2p_fleet_kill_guard.pth",
       "p2p_fleet_observer.pth",
+      "p2p_fleet_port_guard.pth",
     ]);
     expect(
       host.sh(`find ${BASE} -name 'dry-star[t]' -o -name previous.json; ! pgrep -af 'dry-star[t]'`),

@@ -509,7 +509,7 @@ class Builds(unittest.TestCase):
         self.driver = None
         disk = mock.Mock(f_blocks=5 * free, f_bavail=free, f_frsize=1)
         with mock.patch.object(os, "statvfs", lambda _: disk):
-            run = self.prepare("torch>=2.0", "numpy>=1.21", "scipy")
+            run = self.prepare("torch>=2.0,<2.16", "numpy>=1.21", "scipy")
         return run, runtime.load(NEXT_VENV)["versions"]
 
     def test_an_image_keeps_its_older_or_newer_pair(self):
