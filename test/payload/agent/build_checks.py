@@ -501,7 +501,7 @@ class Builds(unittest.TestCase):
 
     def versions_from_ranges(self, free=10**12):
         """Builds from an index whose newest SciPy wants NumPy 2. Returns the run and versions."""
-        for version in "2.10.0", "2.16.0":
+        for version in "2.10.0", "2.15.0", "2.16.0":
             self.serve("a", "torch", version)
         self.serve("a", "numpy", "2.6.0")
         self.serve("a", "scipy", "1.15", "", ["numpy>=1.23"])
@@ -523,7 +523,7 @@ class Builds(unittest.TestCase):
 
     def test_a_host_without_torch_gets_one_for_cuda_12(self):
         has_one = os.uname().machine == "x86_64" and sys.version_info < (3, 15)
-        expected = {"torch": "2.10.0" if has_one else "2.16.0", "numpy": "2.6.0", "scipy": "1.18"}
+        expected = {"torch": "2.10.0" if has_one else "2.15.0", "numpy": "2.6.0", "scipy": "1.18"}
         self.assertEqual(self.versions_from_ranges()[1], expected)
 
     def test_a_host_without_room_for_torch_downloads_nothing(self):
