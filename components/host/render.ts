@@ -1,7 +1,5 @@
 import { hasLogin } from "../../hosts/logins";
 import { renderNodeConf } from "../../hosts/plan/nodeConf";
-import { isLoop } from "./notes/loop";
-import { workNeeds } from "./workNeeds";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { findProvider } from "../../hosts/providers";
 import { sha256, shortDigest } from "./digest";
@@ -17,6 +15,7 @@ import {
   SECRET_ENV,
   VENV_PYTHON,
 } from "./names";
+import { isLoop } from "./notes/loop";
 import { renderService, renderSupport } from "./renderService";
 import { withServices } from "./renderTeamServices";
 import {
@@ -35,6 +34,7 @@ import {
   type ServiceManager,
 } from "./spec";
 import { renderVoterFile, voterFilePath } from "./voterFile";
+import { workNeeds } from "./workNeeds";
 
 export interface RenderOptions {
   /** Text of the daemon's copy of the inventory; null: no copy. It has to be staged: see `stageScript`. */

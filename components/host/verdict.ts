@@ -1,7 +1,7 @@
 import * as z from "zod";
-import { lackedPackages } from "./facts/gpu";
 import { count, cutLists, list, parseOutput, record, text, type Parsed } from "../shared/untrusted";
 import { factsSchema, type Facts, tailnetFact } from "./facts";
+import { lackedPackages } from "./facts/gpu";
 import { newErrorsFact } from "./facts/newErrors";
 import { check } from "./facts/verdicts";
 

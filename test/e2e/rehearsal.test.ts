@@ -7,14 +7,14 @@ import { COPIER } from "../../components/features/copies/part";
 import { VENV_PYTHON } from "../../components/host/names";
 import { Lab } from "../../lab/fleet/lab";
 import { inCheckout } from "../../lab/fleet/onHosts";
+import { until } from "../../lab/fleet/until";
 import { survivesCleanUp } from "../../lab/rehearsal/cleanUp";
 import { LEADER, observe, STANDBY, TRAINER } from "../../lab/rehearsal/hosts";
 import { judgeProviders } from "../../lab/rehearsal/providers";
 import { configOf } from "../../lab/rehearsal/rounds";
+import { askAsStranger } from "../../lab/rehearsal/strangers";
 import { root } from "../cli/run";
 import { onLab } from "../onLab";
-import { until } from "../../lab/fleet/until";
-import { askAsStranger } from "../../lab/rehearsal/strangers";
 import { LAST, rehearse, ROUND, STRANGERS } from "./rehearse";
 
 const ID = "rehtest";

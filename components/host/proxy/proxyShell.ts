@@ -1,8 +1,8 @@
 /** Sets the proxy for a host that has no Python yet, and so no agent to set it. */
 
 import { singleQuoted } from "../../../hosts/shellWord";
-import { type ProxyRequest } from "./proxy";
 import { type RemoteScript } from "../remoteText";
+import { type ProxyRequest } from "./proxy";
 
 /** Becomes root first, because sudo drops variables. The first line of stdin is run there, so it is on no command line. */
 const RUN_FIRST_LINE = `exec sh -c 'set --; [ "$(id -u)" = 0 ] || ! sudo -n true 2>/dev/null || set -- sudo -n; exec "$@" sh -c "read -r line; eval \\"\\$line\\""'`;

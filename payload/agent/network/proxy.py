@@ -1,8 +1,8 @@
 """
 Chooses a host's HTTP proxy and its no_proxy list, and diagnoses failures of the proxy.
 
-Throughout, `spec` is the host's proxy configuration (components/host/proxy/proxy.ts), a `login` is the
-user name and password for the proxy, and `exceptions` are the entries of no_proxy.
+Throughout, `spec` is the host's proxy configuration (components/host/proxy/proxy.ts), a `login` is
+the user name and password for the proxy, and `exceptions` are the entries of no_proxy.
 """
 
 from __future__ import annotations
