@@ -28,9 +28,7 @@ export function renderEnding(
     ...(recap ? problemsOf(recap) : []),
     ...(recap ? awaitedJobs(recap).map(([text]) => text) : []),
   ];
-  const notes = (recap?.releaseNotices ?? []).filter(
-    (text) => ending.pin === "new" || !recap?.noticesForPin?.includes(text),
-  );
+  const notes = recap?.releaseNotices ?? [];
   const lines = [
     ...wrapped([
       headline(deployment, ending, macs),

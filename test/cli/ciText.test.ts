@@ -1,6 +1,6 @@
 import { HtmlRenderer, Parser } from "commonmark";
 import { renderCheck, renderPreview } from "../../cli/ci/markdown";
-import { foreground } from "../../cli/shared/terminal/foreground";
+import { JobLog } from "../../cli/ci/privacy";
 
 const TEXT = "python app/__main__.py --to @alice #123 > <b>log";
 const FAILED = { stack: "prod", code: 1, recap: null, output: "" };
@@ -14,11 +14,13 @@ it.each([
   );
 });
 
-it("keeps a character whole whose bytes arrive in two reads", async () => {
+it("keeps a character whole whose bytes arrive in two reads", () => {
   let output = "";
-  await foreground(["sh", "-c", "printf '\\342\\206'; sleep 0.2; printf '\\222'"], {
-    print: () => undefined,
-    onOutput: (text) => (output += text),
-  });
+  const log = new JobLog((text) => (output += text));
+  const write = jest.spyOn(process.stdout, "write").mockReturnValue(true);
+  log.print("stdout", Buffer.from([0xe2, 0x86]));
+  log.print("stdout", Buffer.from([0x92]));
+  log.end();
+  write.mockRestore();
   expect(output).toBe("→");
 });

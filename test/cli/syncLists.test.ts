@@ -212,7 +212,7 @@ describe("readInstances", () => {
   it("skips entries without an ID, and marks such a list as incomplete", () => {
     expect(read("hetzner", [{ status: "running" }, null, { id: 1 }])).toMatchObject({
       isComplete: false,
-      unreadable: 2,
+      gaps: [{ reason: "2 of its entries have no ID" }],
       instances: [{ id: "1" }],
     });
   });
@@ -225,7 +225,7 @@ describe("readInstances", () => {
     }
   };
   it("never takes an error for an empty list, and prints no secret from it", () => {
-    expect(why("[]")).toEqual({ instances: [], isComplete: true, gaps: [], unreadable: 0 });
+    expect(why("[]")).toEqual({ instances: [], isComplete: true, gaps: [] });
     expect(why(" \n")).toBe("list is empty, not a list of machines");
     expect(why("<!DOCTYPE html><p>502")).toBe("list is an HTML page, not a list of machines");
     expect(why('[{"id":1}')).toBe("list is no JSON, not a list of machines");

@@ -14,8 +14,6 @@ export interface InstanceList {
   /** True if there are no gaps. */
   readonly isComplete: boolean;
   readonly gaps: readonly Gap[];
-  /** Entries without a usable id. */
-  readonly unreadable: number;
 }
 
 /**
@@ -67,7 +65,6 @@ export function fromPages(
     instances: [...new Map(readable.map((instance) => [instance.id, instance])).values()],
     isComplete: gaps.length === 0,
     gaps,
-    unreadable,
   };
 }
 

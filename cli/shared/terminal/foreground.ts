@@ -1,6 +1,5 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
-import { StringDecoder } from "node:string_decoder";
 import { WAITING_FOR_PULUMI } from "../../../components/fleet/run/stepNotes";
 
 export const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -17,27 +16,19 @@ export function foreground(
     stdout?: "inherit" | 2;
     /** The command is a run of Pulumi, so the first signal is answered with what this process now waits for. */
     isPulumi?: true;
-    /** Receives the command's output, which is also printed. The command then has no terminal. */
-    onOutput?: (text: string) => void;
     /** Prints the command's output in its place. The command then has no terminal. */
     print?: (stream: "stdout" | "stderr", text: Buffer) => void;
   } = {},
 ): Promise<number> {
   const [command = "", ...args] = argv;
-  const { env, cwd, stdout = "inherit", onOutput, print } = options;
+  const { env, cwd, stdout = "inherit", print } = options;
   const child = spawn(command, args, {
-    stdio: onOutput || print ? ["inherit", "pipe", "pipe"] : ["inherit", stdout, "inherit"],
+    stdio: print ? ["inherit", "pipe", "pipe"] : ["inherit", stdout, "inherit"],
     env,
     cwd,
   });
-  for (const stream of ["stdout", "stderr"] as const) {
-    const decoder = new StringDecoder();
-    child[stream]?.on("data", (text: Buffer) => {
-      if (print) print(stream, text);
-      else process[stream].write(text);
-      onOutput?.(decoder.write(text));
-    });
-  }
+  for (const stream of ["stdout", "stderr"] as const)
+    child[stream]?.on("data", (text: Buffer) => print?.(stream, text));
   // A terminal sends Ctrl-C to the command as well, and a second signal would end it at once.
   const isOnTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
   let signals = 0;

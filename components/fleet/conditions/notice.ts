@@ -65,8 +65,6 @@ interface ForDeploy {
   readonly isShownByDeploy?: true;
   /** It says what busy hosts wait for. If a second run confirms the old pin, that run's notice replaces it. */
   readonly isAboutSwitch?: true;
-  /** Its advice is wrong once the old commit is pinned again, so it is then left out. */
-  readonly needsNewPin?: true;
 }
 
 /** Nobody reads the recap of a pass of `fleet repair`. These flags say what it reports even if the run is not red. */

@@ -52,8 +52,6 @@ export interface RunRecap extends Recap {
   readonly releaseNotices?: readonly string[];
   /** Those of them that say what busy hosts wait for. */
   readonly switchNotices?: readonly string[];
-  /** Those of them whose advice is wrong once the old commit is pinned again. */
-  readonly noticesForPin?: readonly string[];
   /** True if a canary has rejected the run's code, now or earlier. */
   readonly isRejected?: boolean;
   /** The ID of the deploy that the run belongs to, for the `--for` of printed commands. */

@@ -115,7 +115,6 @@ export function forDeploy(
     members: members?.size ? Object.fromEntries(members) : undefined,
     releaseNotices: shown.map(({ reason }) => reason),
     switchNotices: shown.flatMap(({ reason, isAboutSwitch }) => (isAboutSwitch ? reason : [])),
-    noticesForPin: shown.flatMap(({ reason, needsNewPin }) => (needsNewPin ? reason : [])),
     pendingHosts: notices.find((one) => one.pendingHosts)?.pendingHosts,
     isRejected: codeVerdicts?.rejection() !== undefined,
     hasOtherSettings: runDeploy?.hasOtherSettings || undefined,
