@@ -6,8 +6,9 @@ import { withSsh } from "../../components/host/sshConnector";
 import { hostsWithFolder } from "../../hosts/plan/selfManaged";
 import { findAndRemove } from "../shared/leftovers/findAndRemove";
 import { MIN_AGE } from "../shared/leftovers/orphan";
-import { type OrphanServiceArgs, orphanServices } from "../shared/leftovers/services";
+import { orphanServices } from "../shared/leftovers/services";
 import { readStack } from "../shared/leftovers/stack";
+import { type OrphanServiceArgs } from "../shared/leftovers/tailnet";
 
 export type SearchScope = Pick<OrphanServiceArgs, "settings" | "fleet" | "plan">;
 

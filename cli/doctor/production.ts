@@ -15,9 +15,10 @@ import { type PlainOutputs } from "../../components/fleet/state/outputs";
 import { LACKS_PACKAGE } from "../../components/fleet/work/conditions";
 import { namesTorch, PACKAGE_LIST } from "../../components/ringrift/packages";
 import { hostList } from "../../components/shared/hostList";
+import { deployedHosts } from "../../hosts/plan/action";
 import { pathsTo } from "../../hosts/plan/addresses";
 import { cutOffByOutage, type Outage } from "../../hosts/plan/reach";
-import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { describePasses, remedyFor, suspensionOf } from "../shared/health/lastPass";
 import { blindSpots } from "./blindSpots";
 import { type Check, failed, ok, skipped, warning } from "./check";
@@ -55,9 +56,6 @@ function commands({ stack }: ProductionStack, ...lines: string[]): string {
 
 const SET = "pulumi config set";
 const UP = "fleet up";
-
-const deployed = ({ hosts }: FleetPlan): DeployHostPlan[] =>
-  [...hosts.values()].filter((host) => host.action === "deploy");
 
 const named = (hosts: readonly { readonly name: string }[]): string =>
   hostList(
@@ -115,7 +113,9 @@ function outages(situation: ProductionStack): Check[] {
   const { firewall, relay, paths } = settings;
   const fleet = { plan, firewall, broker: brokerOf(relay) };
   const opening = stepsToOpenRelay(relay, fleet);
-  const hasServer = deployed(plan).some((host) => pathsTo(host, plan.methods).includes("direct"));
+  const hasServer = deployedHosts(plan).some((host) =>
+    pathsTo(host, plan.methods).includes("direct"),
+  );
   const steps = [
     ...(paths ? [] : [TURN_ON_FORWARDERS]),
     ...(opening.length > 0 ? [commands(situation, ...opening, UP)] : []),
@@ -136,7 +136,7 @@ function outages(situation: ProductionStack): Check[] {
 
 function secondPaths(situation: ProductionStack): Check {
   const { plan } = situation;
-  const exposed = deployed(plan).filter((host) => {
+  const exposed = deployedHosts(plan).filter((host) => {
     const paths = pathsTo(host, plan.methods).length + Math.min(1, host.mailboxes.length);
     // Only forwarders move from one path to another.
     return !host.forwarded || paths < 2;
@@ -179,7 +179,7 @@ function torch(situation: ProductionStack): Check {
     return ok("torch", `packages come from ${requirements.file}, which this check does not read`);
   if (namesTorch(requirements?.list ?? [])) return ok("torch", "it is in p2p:requirements");
   // The leader needs it for the training loop, also without a GPU.
-  const bare = deployed(plan).filter(
+  const bare = deployedHosts(plan).filter(
     (host) => (host.trains === true || host.coordinator) && host.interpreter.origin === "system",
   );
   return bare.length > 0

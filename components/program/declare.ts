@@ -3,7 +3,7 @@
  * It runs the program's first steps without an engine: it registers no resource, and contacts no host or API.
  */
 
-import { isGone } from "../../hosts/plan/action";
+import { deployedHosts, isGone } from "../../hosts/plan/action";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { confirmationFeature } from "../features/confirmation/feature";
 import { beforePauses } from "../features/declared/pausedHosts";
@@ -18,7 +18,6 @@ import { planGuests } from "../features/rentals/resources/guests";
 import { repairFeature } from "../features/repair/feature";
 import { tailnetFeature } from "../features/tailnet/feature";
 import { declaredTailnet, tailnetObjects } from "../features/tailnet/resources/declared";
-import { deployedHosts } from "../features/tailnet/tags";
 import { tunnelsFeature } from "../features/tunnels/feature";
 import { declaredTunnels, tunnelObjects } from "../features/tunnels/resources/declared";
 import { goalOptions } from "../fleet/converge/makeTasks";

@@ -3,7 +3,13 @@
 import { type CheckedInventory, type Host, isLoopback, isManaged } from "../checkedInventory";
 import { quote } from "../finding";
 import { deadWord, isGoneWord } from "../status";
-import { type PlannedAction, type HostPlan, type SkipKind } from "./types";
+import {
+  type DeployHostPlan,
+  type FleetPlan,
+  type HostPlan,
+  type PlannedAction,
+  type SkipKind,
+} from "./types";
 
 export interface HostDecision {
   readonly action: PlannedAction;
@@ -77,4 +83,8 @@ function deployReason(host: Host): string {
 function withNote(reason: string, host: Host): string {
   const dead = deadWord(host.note);
   return dead === undefined ? reason : `${reason}; the note says ${quote(dead)}`;
+}
+
+export function deployedHosts(plan: FleetPlan): DeployHostPlan[] {
+  return [...plan.hosts.values()].filter((host) => host.action === "deploy");
 }

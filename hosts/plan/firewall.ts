@@ -2,6 +2,7 @@
 
 import { isLoopback } from "../checkedInventory";
 import { mappedIPv4 } from "../fields";
+import { deployedHosts } from "./action";
 import { isRange, plainRange } from "./ranges";
 import { type DeployHostPlan, type Exposure, type FleetPlan } from "./types";
 
@@ -128,7 +129,7 @@ const sourcesCache = new WeakMap<FleetPlan, ReadonlyMap<string, readonly string[
  */
 export function sourcesIn(plan: FleetPlan): ReadonlyMap<string, readonly string[]> {
   return sourcesCache.getOrInsertComputed(plan, () => {
-    const deployed = deployedOf(plan);
+    const deployed = deployedHosts(plan);
     const gateways = gatewaysOf(deployed);
     return new Map(deployed.map((host) => [host.name, sourcesOf(host, gateways)]));
   });
@@ -170,14 +171,10 @@ function asSources(addresses: readonly (string | null)[]): string[] {
 
 /** Returns the source addresses of these hosts, for a rule. */
 export function sourcesOfHosts(plan: FleetPlan, names: readonly string[]): string[] {
-  const deployed = deployedOf(plan);
+  const deployed = deployedHosts(plan);
   const gateways = gatewaysOf(deployed);
   const named = deployed.filter(({ name }) => names.includes(name));
   return [...new Set(named.flatMap((host) => sourcesOf(host, gateways)))].sort();
-}
-
-function deployedOf(plan: FleetPlan): DeployHostPlan[] {
-  return [...plan.hosts.values()].filter((host) => host.action === "deploy");
 }
 
 /**
@@ -199,7 +196,7 @@ export function unknownHosts(plan: FleetPlan, settings: FirewallSettings | null)
 
 /** Returns the hosts that only have the direct path, and have no source address for a firewall rule. */
 export function unnamedSources(plan: FleetPlan): string[] {
-  const deployed = deployedOf(plan);
+  const deployed = deployedHosts(plan);
   const isOpenDirectly = deployed.some((host) => host.addresses.direct !== null);
   if (!isOpenDirectly || !plan.methods.includes("direct")) return [];
   if (deployed.some(({ openRelay }) => openRelay)) return [];
@@ -216,7 +213,7 @@ export function unnamedBrokerClients(plan: FleetPlan, settings: FirewallSettings
     return relay?.action === "deploy" && hasFirewall(relay, settings);
   };
   const sources = sourcesIn(plan);
-  return deployedOf(plan)
+  return deployedHosts(plan)
     .filter(
       ({ name, mailboxes }) => mailboxes.some(isFirewalled) && sources.get(name)?.length === 0,
     )

@@ -33,12 +33,7 @@ export interface Connection {
   readonly jump: Jump | null;
 }
 
-export interface Jump {
-  readonly host: string;
-  readonly port: number;
-  readonly user: string;
-  readonly keyPath: string | null;
-  readonly hostKey: string | null;
+export interface Jump extends Omit<Connection, "jump"> {
   /** Inventory name, when the jump host is one of the file's hosts. */
   readonly name: string | null;
 }

@@ -1,6 +1,7 @@
 /** Reads Ansible's YAML format, and the JSON that `ansible-inventory --list` prints. */
 
 import { isScalar, parseDocument, visit } from "yaml";
+import { isMapping } from "../../../hosts/mapping";
 import { type AnsibleInventory, type Variables } from "./ansibleInventory";
 
 /**
@@ -38,9 +39,7 @@ export function parseYaml(text: string, ignored: Set<string>): unknown {
 }
 
 export const asMapping = (value: unknown): Variables | undefined =>
-  value !== null && typeof value === "object" && !Array.isArray(value)
-    ? (value as Variables)
-    : undefined;
+  isMapping(value) ? value : undefined;
 
 export function readYaml(root: Variables, inventory: AnsibleInventory): void {
   const listed = asMapping(asMapping(root["_meta"])?.["hostvars"]) ?? {};

@@ -1,6 +1,6 @@
 /** Reads the hosts of another tool's file. */
 
-import { userInfo } from "node:os";
+import { loginName } from "../../../components/fleet/settings/operator";
 import { readForeignText } from "../inventory/inventoryFile";
 import { UsageError } from "../terminal/usageError";
 import { importAnsible, importAnsibleFolder } from "./ansible";
@@ -15,15 +15,15 @@ import { importSshConfig } from "./sshConfig";
  */
 export function importFile(path: string): Imported {
   if (path === "-" || !isFolder(path)) return importText(readForeignText(path), path);
-  return withHosts(path, () => importAnsibleFolder(path, { localUser: localUser() }));
+  return withHosts(path, () => importAnsibleFolder(path, { localUser: loginName() }));
 }
 
 /** Imports the hosts of a file that has been read already. */
 export function importText(text: string, file: string): Imported {
   return withHosts(file, () =>
     isSshConfig(text)
-      ? importSshConfig(text, localUser())
-      : importAnsible(text, { file: file === "-" ? undefined : file, localUser: localUser() }),
+      ? importSshConfig(text, loginName())
+      : importAnsible(text, { file: file === "-" ? undefined : file, localUser: loginName() }),
   );
 }
 
@@ -31,15 +31,6 @@ function isSshConfig(text: string): boolean {
   const isIni = /^[ \t]*\[|^[^#\n]*\sansible_\w+=/m.test(text);
   const isYaml = /^[ \t]*[\w-]+:(\s|$)/m.test(text);
   return !isIni && !isYaml && /^[ \t]*(Host|Match|Include)[ \t=]+\S/im.test(text);
-}
-
-function localUser(): string | undefined {
-  try {
-    return userInfo().username;
-  } catch {
-    // A container may run with a user ID that has no name.
-    return undefined;
-  }
 }
 
 function withHosts(file: string, read: () => Imported): Imported {

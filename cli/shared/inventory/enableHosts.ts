@@ -1,5 +1,6 @@
 /** Edits the inventory's text so that hosts are deployed. Only the affected values change. Pure. */
 
+import { mostCommon } from "../../../components/shared/order";
 import { type CheckedInventory, type Host } from "../../../hosts/checkedInventory";
 import { type Inventory, loadInventory } from "../../../hosts/inventory";
 import { isPrivate } from "../../../hosts/plan/addresses";
@@ -127,10 +128,7 @@ function usualPathOf(host: Host, fleet: CheckedInventory | undefined): string | 
     (other) => other.p2pEnabled && other.ringriftPath && other.isContainer === host.isContainer,
   );
   const siblings = alike.filter(({ provider }) => provider === host.provider);
-  const counts = new Map<string | undefined, number>();
-  for (const { ringriftPath } of siblings.length > 0 ? siblings : alike)
-    counts.set(ringriftPath, (counts.get(ringriftPath) ?? 0) + 1);
-  return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0];
+  return mostCommon((siblings.length > 0 ? siblings : alike).map((one) => one.ringriftPath));
 }
 
 /**

@@ -8,27 +8,15 @@ import {
   cloudflareCredentials,
 } from "../../../components/features/tunnels/credentials";
 import { secretOfFleet } from "../../../components/features/tunnels/token";
-import { type FleetSettings } from "../../../components/fleet/settings/fleetSettings";
 import { askHosts } from "../../../components/host/probe/askHosts";
 import { withSsh } from "../../../components/host/sshConnector";
-import { type CheckedInventory } from "../../../hosts/checkedInventory";
-import { type FleetPlan } from "../../../hosts/plan/types";
 import { cloudflareOrphans, type CloudflareScope, removeFromCloudflare } from "./cloudflare";
 import { type Orphan } from "./orphan";
-import { type StackKnowledge } from "./stack";
-import { tailnetOrphans } from "./tailnet";
+import { type OrphanServiceArgs, tailnetOrphans } from "./tailnet";
 
 export interface OrphanService {
   find(): Promise<readonly Orphan[]>;
   remove(orphan: Orphan): Promise<void>;
-}
-
-export interface OrphanServiceArgs {
-  readonly stack: StackKnowledge;
-  readonly settings: FleetSettings;
-  readonly fleet: CheckedInventory;
-  readonly plan: FleetPlan;
-  readonly now: Date;
 }
 
 /** Returns the services that the stack's settings turn on. */

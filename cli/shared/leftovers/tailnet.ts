@@ -29,20 +29,19 @@ import {
   ownerOf,
 } from "../../../components/features/tailnet/ownership/owner";
 import { apiResultOf } from "../../../components/features/tailnet/survey";
-import { deployedHosts } from "../../../components/features/tailnet/tags";
 import { type FleetSettings } from "../../../components/fleet/settings/fleetSettings";
 import { lastDevices } from "../../../components/fleet/state/lastDevices";
 import { readState } from "../../../components/fleet/state/read";
 import { askHosts } from "../../../components/host/probe/askHosts";
 import { withSsh } from "../../../components/host/sshConnector";
 import { type CheckedInventory } from "../../../hosts/checkedInventory";
-import { isGone } from "../../../hosts/plan/action";
+import { deployedHosts, isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { fromApi, matchDevices } from "../providerLists/tailnetDevices";
 import { isOld, type Orphan } from "./orphan";
 import { type StackKnowledge } from "./stack";
 
-interface TailnetSearch {
+export interface OrphanServiceArgs {
   readonly stack: StackKnowledge;
   readonly settings: FleetSettings;
   readonly fleet: CheckedInventory;
@@ -71,7 +70,7 @@ export interface TailnetScope extends FleetMarks {
  */
 export async function tailnetOrphans(
   api: TailnetApi,
-  { stack, settings, fleet, plan, now }: TailnetSearch,
+  { stack, settings, fleet, plan, now }: OrphanServiceArgs,
 ): Promise<Orphan[]> {
   const [devices, keys, policy] = await Promise.all([
     api.devices(),

@@ -1,6 +1,7 @@
 /** Matches the tailnet's devices with hosts, and decides how to update the inventory. Pure. */
 
 import { type Device } from "../../../components/features/tailnet/api";
+import { compareText } from "../../../components/shared/order";
 import { isTailnetIPv4 } from "../../../hosts/fields";
 import { deviceName } from "../../../hosts/plan/deviceName";
 import { type FleetId } from "../../../hosts/plan/fleetId";
@@ -85,7 +86,7 @@ export function matchDevices(
     const rank = (device: SeenDevice) => rankOf(device, isRecorded(device), isTagged(device));
     const candidates = devices
       .filter((device) => isNamed(device) || isRecorded(device))
-      .sort((a, b) => rank(b) - rank(a) || compare(b.lastSeen, a.lastSeen));
+      .sort((a, b) => rank(b) - rank(a) || compareText(b.lastSeen, a.lastSeen));
     for (const device of candidates) claimed.add(device);
     const [best, ...rest] = candidates;
     if (names.indexOf(label) !== names.lastIndexOf(label)) {
@@ -108,10 +109,6 @@ export function matchDevices(
 function rankOf({ isConnected }: SeenDevice, isRecorded: boolean, isTagged: boolean): number {
   const weights = [isRecorded && isConnected, isTagged, isConnected, isRecorded];
   return weights.reduce((rank, weight) => rank * 2 + Number(weight), 0);
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 function addressOf({ addresses }: SeenDevice): string | null {

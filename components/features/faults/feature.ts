@@ -1,7 +1,7 @@
 /** Reports known bugs in the team's code, and turns on the training loop's evaluations unless such a bug forbids it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { deployedHosts } from "../../../hosts/plan/action";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { readState } from "../../fleet/state/read";
 import { type Facts } from "../../host/facts";
@@ -18,14 +18,11 @@ import { checkoutsAfterRun } from "./resources";
 
 type Seen = ReadonlyMap<string, Facts | undefined>;
 
-const deployedIn = ({ hosts }: FleetPlan): DeployHostPlan[] =>
-  [...hosts.values()].filter((host) => host.action === "deploy");
-
 export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
   const { config, plan, shardPlan } = start;
   if (config.state !== "present") return Promise.resolve({});
   const { lastOutputs } = config.scope;
-  const leader = deployedIn(shardPlan).find(({ coordinator }) => coordinator);
+  const leader = deployedHosts(shardPlan).find(({ coordinator }) => coordinator);
   const url =
     leader && config.ringrift?.evaluations ? daemonUrl(leader, config.requireAuth) : undefined;
   let checkouts: Checkouts = new Map();
@@ -58,7 +55,7 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
       areFaultsNew = haveFaultsChanged(rememberedCheckouts(lastOutputs), before, observed);
     },
     notices() {
-      const unknown = deployedIn(plan).flatMap(({ name }) => (checkouts.has(name) ? [] : name));
+      const unknown = deployedHosts(plan).flatMap(({ name }) => (checkouts.has(name) ? [] : name));
       const lastNotices = readState(lastOutputs, "recap").recap?.notices;
       const state = { config, plan, leader, checkouts, withheldFor, unknown, lastNotices };
       return [...faultNotices(checkouts, areFaultsNew), ...evaluationNotices(state)];
@@ -75,7 +72,7 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
 function knownCheckouts({ config, shardPlan }: RunStart, seen: Seen): Checkouts {
   const remembered = rememberedCheckouts(config.scope.lastOutputs);
   return new Map(
-    deployedIn(shardPlan).flatMap(({ name, selfManaged }) => {
+    deployedHosts(shardPlan).flatMap(({ name, selfManaged }) => {
       const checkout = checkoutOf(seen.get(name)) ?? remembered.get(name);
       return checkout && !selfManaged ? [[name, checkout] as const] : [];
     }),

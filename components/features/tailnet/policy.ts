@@ -3,10 +3,11 @@
  * them.
  */
 
+import { deployedHosts } from "../../../hosts/plan/action";
 import { type FleetId, tagOf, voterTag } from "../../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type OwnedEntry, type OwnedPolicy } from "./mergePolicy";
-import { deployedHosts, fleetTags } from "./tags";
+import { fleetTags } from "./tags";
 
 /**
  * No device has this tag: in the tests it stands for devices outside the fleet. With a policy that allows everything,

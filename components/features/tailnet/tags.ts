@@ -1,12 +1,8 @@
-/** Lists the deployed hosts and the tags of their devices. */
+/** Lists the tags of the deployed hosts' devices. */
 
-import { isGone } from "../../../hosts/plan/action";
+import { deployedHosts, isGone } from "../../../hosts/plan/action";
 import { providerTag, voterTag } from "../../../hosts/plan/fleetId";
-import { type DeployHostPlan, type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
-
-export function deployedHosts(plan: FleetPlan): DeployHostPlan[] {
-  return [...plan.hosts.values()].filter((host) => host.action === "deploy");
-}
+import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 
 /**
  * Returns the tags of all deployed hosts, sorted.

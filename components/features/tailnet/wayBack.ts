@@ -1,5 +1,6 @@
 /** Works out the rule that the team's own scripts and old daemons need after an uninstall. No run writes it. Pure. */
 
+import { deployedHosts } from "../../../hosts/plan/action";
 import { daemonPorts } from "../../../hosts/plan/firewall";
 import { providerTag, voterTag } from "../../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../../hosts/plan/types";
@@ -12,7 +13,7 @@ import { inlineJson } from "./edit";
 import { readPolicy } from "./hujson";
 import { markedFleetPolicy } from "./mergePolicy";
 import { SSH_PORT } from "./policy";
-import { deployedHosts, fleetTags } from "./tags";
+import { fleetTags } from "./tags";
 
 const MEMBERS = "autogroup:member";
 

@@ -8,6 +8,7 @@ import {
   whyUnusable,
 } from "../../../hosts/plan/tunnelNames";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { mostCommon } from "../../shared/order";
 
 export interface NodeTunnelPlan {
   readonly node: string;
@@ -55,7 +56,9 @@ function planEntry(plan: FleetPlan, naming: TunnelNaming): EntryTunnelPlan | nul
     const host = plan.hosts.get(name);
     return host?.action === "deploy" ? [host] : [];
   });
-  const port = commonest(voters.map((host) => host.networkPort));
+  const ports = voters.map((host) => host.networkPort);
+  // Of two ports that are equally common, the lower one is taken.
+  const port = mostCommon(ports, (a, b) => a - b);
   if (hostname === null || port === undefined) return null;
   const names = voters.filter((host) => host.networkPort === port).map((host) => host.name);
   return {
@@ -65,14 +68,4 @@ function planEntry(plan: FleetPlan, naming: TunnelNaming): EntryTunnelPlan | nul
     nodes: names.slice(0, MAX_REPLICAS),
     passedOver: voters.filter((host) => host.networkPort !== port).map((host) => host.name),
   };
-}
-
-/** Returns the most common port; of two that are equally common, the lower one. */
-function commonest(ports: readonly number[]): number | undefined {
-  const counts = new Map<number, number>();
-  for (const port of ports) counts.set(port, (counts.get(port) ?? 0) + 1);
-  const byFrequency = [...counts].sort(
-    ([portA, countA], [portB, countB]) => countB - countA || portA - portB,
-  );
-  return byFrequency[0]?.[0];
 }

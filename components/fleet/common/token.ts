@@ -1,5 +1,7 @@
 /** Decides which cluster token each daemon has to require: at once with forwarders, else once every host has its file. */
 
+import { mostCommon } from "../../shared/order";
+
 export interface TokenHolder {
   readonly name: string;
   /** The token's file exists, or can be written in this run. */
@@ -48,9 +50,10 @@ export function decideToken(
   const deciding = voters.length > 0 ? voters : running;
   const withoutForwarder = names(deciding.filter(({ addsToken }) => !addsToken));
   const areApart = withoutForwarder.length > 0;
+  // A tie goes against the wanted token, so that one host begins no switch.
   const common = mostCommon(
     deciding.map(({ requires }) => requires ?? null),
-    wanted,
+    (a, b) => Number(a === wanted) - Number(b === wanted),
   );
   // An earlier run was interrupted while all daemons changed at once: hosts that had changed no longer have the old
   // token.
@@ -75,16 +78,4 @@ export function decideToken(
 
 function names(hosts: readonly TokenHolder[]): string[] {
   return hosts.map(({ name }) => name).sort();
-}
-
-/** Returns the token that most hosts require. A tie goes against the wanted one, so that one host begins no switch. */
-function mostCommon(
-  values: readonly (string | null)[],
-  wanted: string | null,
-): string | null | undefined {
-  const counts = new Map<string | null, number>();
-  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
-  return [...counts].sort(
-    (a, b) => b[1] - a[1] || Number(a[0] === wanted) - Number(b[0] === wanted),
-  )[0]?.[0];
 }

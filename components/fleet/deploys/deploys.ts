@@ -10,10 +10,10 @@ import { hasSameCode } from "../../host/facts/daemonCode";
 import { type Deploy, goesBack, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { groupBy } from "../../shared/groupBy";
-import { compareText } from "../../shared/order";
+import { compareText, mostCommon } from "../../shared/order";
 import { type HostReports } from "../voters/hostReports";
 import { History, type KnownCode } from "./history";
-import { mostCommon, movesWithoutRestart, runningCommit } from "./hostRecord";
+import { movesWithoutRestart, runningCommit } from "./hostRecord";
 import { type UnrecordedChange, unrecordedChanges, withChange } from "./unrecorded";
 import { currentVerdicts } from "./verdicts";
 

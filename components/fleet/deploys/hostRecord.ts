@@ -28,9 +28,3 @@ export function equalCommits(commit: string, groups: readonly (readonly string[]
 /** Returns the pairs of commits between which the host has moved without a restart. */
 export const movesWithoutRestart = ({ history = [] }: HostRecord): string[][] =>
   history.flatMap(({ commit, sameAs }) => (commit && sameAs ? [[commit, sameAs]] : []));
-
-export function mostCommon<T>(values: readonly T[]): T | undefined {
-  const counts = new Map<T, number>();
-  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
-  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0];
-}

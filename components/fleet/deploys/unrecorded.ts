@@ -6,8 +6,9 @@
  */
 
 import { releasesIn } from "../../host/facts/history";
+import { mostCommon } from "../../shared/order";
 import { type History } from "./history";
-import { type HostRecord, idAfter, mostCommon, runningCommit } from "./hostRecord";
+import { type HostRecord, idAfter, runningCommit } from "./hostRecord";
 
 /** Describes the last change of a host's release by a run that has recorded no deploy. */
 export interface UnrecordedChange {

@@ -61,14 +61,8 @@ function fold<T extends { readonly hosts: readonly string[] }>(
   join: (members: readonly [T, ...T[]], hosts: readonly string[]) => T,
 ): readonly T[] {
   if (groups.length <= most) return groups;
-  const folded = new Map<string, [T, ...T[]]>();
-  for (const group of groups) {
-    const pattern = patternOf(textOf(group), group.hosts);
-    const members = folded.get(pattern);
-    if (members) members.push(group);
-    else folded.set(pattern, [group]);
-  }
-  return [...folded.values()]
+  const folded = Map.groupBy(groups, (group) => patternOf(textOf(group), group.hosts));
+  return ([...folded.values()] as [T, ...T[]][])
     .map((members) =>
       members.length === 1
         ? members[0]

@@ -125,7 +125,6 @@ function partsOf({ drift, commit, hasPackages, hasSecrets }: HostChange) {
 }
 
 function and(parts: readonly string[]): string {
-  const sorted = parts.toSorted();
-  const last = sorted.pop() ?? "";
-  return sorted.length === 0 ? last : `${sorted.join(", ")} and ${last}`;
+  // British English has no comma before "and".
+  return new Intl.ListFormat("en-GB").format(parts.toSorted());
 }

@@ -5,6 +5,7 @@
  */
 
 import * as z from "zod";
+import { isMapping } from "../../../hosts/mapping";
 
 /** A YAML key without a value counts as absent. */
 export const orAbsent = (value: unknown): unknown => value ?? undefined;
@@ -154,8 +155,4 @@ export const isOff = (value: unknown): boolean => truth(value) === false;
 
 export function isEmpty(value: unknown): boolean {
   return isMapping(value) && Object.keys(value).length === 0;
-}
-
-export function isMapping(value: unknown): value is Record<string, unknown> {
-  return value !== null && typeof value === "object" && !Array.isArray(value);
 }

@@ -12,7 +12,7 @@ const MAX_NAME_LENGTH = 64;
 export function operatorName(environment: NodeJS.ProcessEnv = process.env): string {
   if (isUnattended(environment)) return "fleet repair";
   const actor = CI_ACTORS.map((name) => environment[name]).find(Boolean);
-  const name = actor ?? (gitUser(environment) || loginName());
+  const name = actor ?? (gitUser(environment) || (loginName() ?? "unknown"));
   return clean(name).replace(/\s+/g, " ").slice(0, MAX_NAME_LENGTH);
 }
 
@@ -22,11 +22,11 @@ function gitUser(env: NodeJS.ProcessEnv): string {
   return git.status === 0 ? git.stdout.trim() : "";
 }
 
-function loginName(): string {
+export function loginName(): string | undefined {
   try {
     return userInfo().username;
   } catch {
     // A container may run as a user ID that has no name.
-    return "unknown";
+    return undefined;
   }
 }

@@ -1,5 +1,6 @@
 /** Expands `p2p:ringrift` into entries of three other settings, before their schemas read them. Pure. */
 
+import { isMapping } from "../../../hosts/mapping";
 import { suggestFrom } from "../../../hosts/suggestions";
 import { isLoop } from "../../host/notes/loop";
 import { RINGRIFT_COPIES } from "../../ringrift/copies";
@@ -7,7 +8,7 @@ import { RINGRIFT_ENV } from "../../ringrift/daemon";
 import { LOOP_NAME, RINGRIFT_SERVICES } from "../../ringrift/loop";
 import { IMPLIED_RULES } from "./features/copies";
 import { type RingRiftSettings } from "./features/ringrift";
-import { isMapping, isOff } from "./kinds";
+import { isOff } from "./kinds";
 
 const PRESET_SETTINGS = ["env", "services", "copies"] as const;
 export type PresetSetting = (typeof PRESET_SETTINGS)[number];

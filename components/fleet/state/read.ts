@@ -1,7 +1,7 @@
 /** Reads stored outputs through their schema. Messages name keys, and never quote a value. Pure. */
 
+import { isMapping } from "../../../hosts/mapping";
 import { DamagedState } from "../common/record";
-import { isMapping } from "../settings/kinds";
 import { hasTrait, OUTPUT_NAMES, type PlainOutputs, plainOutputs, SECRET_OUTPUTS } from "./outputs";
 import { upgradeState } from "./upgrade";
 

@@ -7,6 +7,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
+import { deployedHosts } from "../../../../hosts/plan/action";
 import { ALLOW_CUT_OFF, isSet } from "../../../fleet/common/overrides";
 import { copiedSettingsText } from "../../../fleet/membership/owner";
 import { warn } from "../../../fleet/resources/previewLog";
@@ -24,7 +25,6 @@ import { evidenceOf } from "../run/evidence";
 import { type TailnetContext, wantedFleetPolicy } from "../run/policy";
 import { TeamDevices } from "../run/teamDevices";
 import { type TailnetSurvey } from "../survey";
-import { deployedHosts } from "../tags";
 
 /**
  * Finds out which stack owns the policy entries with this fleet's ID. Call it before any resource is registered.

@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
+import { deployedHosts } from "../../../../hosts/plan/action";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { type Notice } from "../../../fleet/conditions/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
@@ -33,7 +34,6 @@ import { unreadNotices } from "../run/notices";
 import { policyDecision, type TailnetContext, wantedFleetPolicy } from "../run/policy";
 import { TeamDevices } from "../run/teamDevices";
 import { type ApiResult, apiResultOf, type TailnetSurvey, surveyTailnet } from "../survey";
-import { deployedHosts } from "../tags";
 import { KeyRevocation } from "./keyRevocation";
 import { wantedKeys } from "./keys";
 import { guardEntries, withOwnSettings } from "./otherStacks";

@@ -2,6 +2,7 @@
  * Collects a run's warnings about the tailnet: limits, keys, devices, DNS settings, and ports that the policy opens.
  */
 
+import { deployedHosts } from "../../../../hosts/plan/action";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { leaveOut } from "../../../fleet/resources/previewLog";
 import { type Task } from "../../../fleet/run/task";
@@ -23,7 +24,6 @@ import { outsideOf, type TailnetContext } from "../run/policy";
 import { type TeamDevices } from "../run/teamDevices";
 import { sharedDeviceWarnings } from "../sharedDevices";
 import { type TailnetSurvey } from "../survey";
-import { deployedHosts } from "../tags";
 
 /** The tailnet's state before the run changes anything. */
 export interface TailnetSnapshot {

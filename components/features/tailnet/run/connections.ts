@@ -6,6 +6,7 @@
  */
 
 import { isIP } from "node:net";
+import { deployedHosts } from "../../../../hosts/plan/action";
 import {
   type Connection,
   type DeployHostPlan,
@@ -21,7 +22,6 @@ import { type NeededConnection } from "../access/cutOff";
 import { type Peer } from "../access/selectors";
 import { type HostDevices } from "../hostDevices";
 import { reachesWithoutTailnet } from "../otherPaths";
-import { deployedHosts } from "../tags";
 
 export interface TailnetTopology {
   readonly plan: FleetPlan;

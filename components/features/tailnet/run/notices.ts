@@ -1,5 +1,6 @@
 /** Builds the recap's notices about hosts' devices, and about any tailscaled that the team runs itself. Pure. */
 
+import { deployedHosts } from "../../../../hosts/plan/action";
 import { deviceName } from "../../../../hosts/plan/deviceName";
 import { tagOf } from "../../../../hosts/plan/fleetId";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
@@ -16,7 +17,6 @@ import { isForeign, machineOf } from "../../../host/machine";
 import { hostList } from "../../../shared/hostList";
 import { lacksProxy } from "../networking";
 import { type TailnetSurvey } from "../survey";
-import { deployedHosts } from "../tags";
 import { isJoining } from "./joins";
 import { type TeamDevices } from "./teamDevices";
 

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { decodeText } from "../../../../hosts/encoding";
+import { deployedHosts } from "../../../../hosts/plan/action";
 import { tagOf, voterTag } from "../../../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { type FleetConfig } from "../../../fleet/run/fleetConfig";
@@ -16,7 +17,7 @@ import { PolicyTextError } from "../hujson";
 import { type OwnedPolicy } from "../mergePolicy";
 import { type AdmittedDevice, policyPart, SSH_PORT } from "../policy";
 import { apiResultOf, type TailnetSurvey } from "../survey";
-import { deployedHosts, fleetTags, recordedTags } from "../tags";
+import { fleetTags, recordedTags } from "../tags";
 import { type Outside } from "../wideRules";
 
 export type PolicyToApply =

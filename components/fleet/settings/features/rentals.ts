@@ -1,8 +1,9 @@
 /** `p2p:onboarding` and `p2p:selfProvisioning` say how rented machines join the fleet. */
 
 import * as z from "zod";
+import { isMapping } from "../../../../hosts/mapping";
 import { providerParts, PROVIDERS, type StartProvider } from "../../../../hosts/providers";
-import { count, feature, flag, isMapping, isTurnedOff, optional, orAbsent } from "../kinds";
+import { count, feature, flag, isTurnedOff, optional, orAbsent } from "../kinds";
 
 /** Returns the schema of the inventory keys for a provider's machines. With null they do not join by themselves. */
 const machines = (provider: string) =>
