@@ -70,6 +70,13 @@ def one_job_at_a_time(module: ModuleType) -> None:
         allowed = self._get_allowed_work_types
         # The leader takes an empty list for all types.
         self._get_allowed_work_types = lambda: [*filter(wanted_now, allowed())] or ["nothing"]
+        measure = self._get_self_metrics
+
+        def without_waiting_jobs() -> object:
+            # The selfplay that the rehearsal keeps waiting would take the slot of the round's job.
+            return {**measure(), "selfplay_jobs": 0} if wanted_now("selfplay") else measure()
+
+        self._get_self_metrics = without_waiting_jobs
 
     module.WorkerPullLoop.__init__ = create_paced
 
