@@ -220,7 +220,7 @@ export const HOST_SCHEMA = {
     type: "boolean",
     default: "true, except on the leader",
     description:
-      "The daemon reads this key. The recap adds a note if a host has a `gpu` and may train, but lacks torch.",
+      "The daemon reads this key. Runs are yellow while a host has a `gpu` and may train, but lacks torch.",
   }),
   selfplay_enabled: key(is.daemonFlag(), {
     type: "boolean",

@@ -18,7 +18,7 @@ export interface CheckedChange {
 }
 
 const NO_BASE =
-  'The changes are not shown, because the job has not fetched the base of the pull request; see "Upgrading a workflow" in docs/operate/pull-requests.md.';
+  'The changes are not shown, because the job has not fetched the base of the pull request; see "Writing the workflow again" in docs/operate/pull-requests.md.';
 
 const IF_NEVER_DEPLOYED =
   "This assumes that the base is deployed. If it was never deployed, up accepts the change: add --never-deployed to fleet ci check in this pull request, and remove that after the next up.";

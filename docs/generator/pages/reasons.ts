@@ -20,7 +20,7 @@ const SECTIONS: Readonly<Record<Condition["light"], string>> = {
 function marked(text: string): string {
   return text
     .replace(
-      /`[^`]*`|(?<!-|\ba )\bfleet \w+( --[a-z-]+| HOST| NAME)*|(?<=[Rr]un )up\b|(pulumi config set --secret )?(p2p|tailscale):\w+(\.\w+)*|--[a-z][a-z\d-]*(=\S+)?|\b[a-z2]+_[a-z_]+\b(: installer)?/g,
+      /`[^`]*`|(?<!-|\ba )\bfleet \w+( --[a-z-]+| HOST| NAME| COMMIT)*|(?<=[Rr]un )up\b|(pulumi config set --secret )?(p2p|tailscale):\w+(\.\w+)*|--[a-z][a-z\d-]*(=\S+)?|\b[a-z2]+_[a-z_]+\b(: installer)?/g,
       (word) => (word.startsWith("`") ? word : `\`${word}\``),
     )
     .replace(/\bdocs\/([\w/-]+\.md(#[\w-]+)?)/gi, "[$1](../$1)");
