@@ -1,4 +1,5 @@
 import { type Command } from "commander";
+import { withOwnSys } from "../../lab/fleet/enter";
 import { notes } from "../shared/options/helpText";
 import { foreground } from "../shared/terminal/foreground";
 import { guarded, labSubcommand } from "./action";
@@ -11,7 +12,7 @@ export function execCommand(): Command {
     .action(
       guarded(async (command: string[], options: { id?: string }) => {
         const { Lab } = await import("../../lab/fleet/lab");
-        process.exitCode = await foreground(Lab.attach(options.id).argv(command));
+        process.exitCode = await foreground(Lab.attach(options.id).argv(withOwnSys(command)));
       }),
     );
 }

@@ -13,6 +13,12 @@ export function enterLab(init: number, view: LabView, argv: readonly string[]): 
   return ["nsenter", ...(view === "inside" ? inside : []), `--net=${ns}/net`, "--", ...argv];
 }
 
+/** Gives a command the /sys of the network that it runs in, where tailscaled looks for its device. */
+export function withOwnSys(argv: readonly string[]): string[] {
+  const script = 'mount -t sysfs sysfs /sys && exec "$@"';
+  return ["unshare", "--mount", "--propagation=slave", "sh", "-c", script, "sh", ...argv];
+}
+
 /** The command line that runs a command on a host without its network and sshd. */
 export function enterHost(init: number, leader: number, argv: readonly string[]): string[] {
   // `leader` is a process ID in the lab's process namespace, so the path goes through the lab's own /proc.

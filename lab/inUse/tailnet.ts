@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { startInLab } from "../fleet/background";
-import { enterLab } from "../fleet/enter";
+import { enterLab, withOwnSys } from "../fleet/enter";
 import { withLabValues } from "../fleet/inventoryCopy";
 import { type Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
@@ -156,7 +156,7 @@ async function joinBeside(
     name,
     lab.init,
     file(`${name}.log`),
-    [...enter, ...confined, ...tailscaled],
+    [...enter, ...withOwnSys([...confined, ...tailscaled])],
     socket,
   );
   const login = loginScript(

@@ -173,7 +173,7 @@ export function takeoverTests(leader: "mac" | "linux"): void {
     await follow();
   });
 
-  it("ends with forwarders and copies, and is green once the team's old loop has ended", async () => {
+  it("ends with forwarders and copies, and is yellow only for the ports of the team's own loop", async () => {
     await followWithMajority();
     expect(said.slice(said.lastIndexOf("Fleet: ")).replace(/\s+/g, " ")).toMatch(
       /^Fleet: yellow.* h4, h5 until you restart it/,
@@ -185,7 +185,11 @@ export function takeoverTests(leader: "mac" | "linux"): void {
     expect(await asRoot("c1", `cat ${MODEL} data/displaced/${MODEL}`)).toBe("older\nnewer");
     expect([loop, await loopProcess()]).toEqual([expect.stringMatching(/^\d+$/), loop]);
     await asRoot("h1", `kill -KILL ${loop}`);
-    expect(await reader.paste("npx fleet up")).toMatch(/^Fleet: green/m);
+    // launchd starts the loop again, which then has no SSH logins, but still lacks our guard.
+    await until(async () => (await asRoot("h1", "lsof -t -iTCP:8790 || true")) !== "", 180_000);
+    expect((await reader.paste("npx fleet up")).replace(/\s+/g, " ")).toMatch(
+      /Fleet: yellow \(h1: ports [\d, ]+ listen on all addresses, without a login\)/,
+    );
   });
 
   it("goes back for one host, and then for all", async () => {

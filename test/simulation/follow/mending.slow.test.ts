@@ -72,9 +72,11 @@ describe("a canary that was down", () => {
   it.each([
     ["the leader is down", ["h1", "w1"]],
     ["no working host is left", ["h2", "h3", "w1", "w2", "w3"]],
-  ])("proves code by its health if %s", async (_, down) => {
+  ])("tries code only in the run after the one that mends them if %s", async (_, down) => {
     for (const name of down) world.fleet.hosts.faults.set(name, "stopped");
     await merge(world, "idle");
+    expect(onNewCode()).toEqual([]);
+    await typeAll(world, "up");
     expect(world.fleet.awaitedOn("w2") ?? world.fleet.commitOn("w2")).toBe(world.pinned);
     expect(world.fleet.outputs.verdicts?.code).toContainEqual(
       expect.objectContaining({ commit: world.pinned, state: "proven" }),

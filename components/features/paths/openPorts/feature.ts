@@ -16,7 +16,9 @@ const OPEN_PORTS = condition({
   text: "A training loop or data server that has started without our guard gives files to anybody who reaches its ports.",
   remedy: "end the program on those ports, and run the loop as a service of the fleet",
   step: ({ detail }) => ({
-    ...fixThenUp(`End the program that our guard does not cover, because on ${detail}`),
+    ...fixThenUp(
+      `End the program that our guard does not cover, and whatever starts it again, because on ${detail}. With p2p:ringrift, the loop runs with the guard`,
+    ),
     urgency: "host",
   }),
 });
