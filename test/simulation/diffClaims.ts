@@ -81,6 +81,7 @@ function claimsOf(
     [/an auth key for/, () => each("key")],
     [/^firewall/, () => each("firewall")],
     [/^commit:/, () => each("RINGRIFT_BUILD_VERSION")],
+    [/^commands that rent or destroy machines:/, () => each("PATH")],
     [/^([A-Z_\d]+|unit|program \w+):/, () => each(name)],
     [/^peer list/, () => ["peers"]],
     [/^voters:/, () => ["voters"]],

@@ -95,7 +95,7 @@ async function replace(leaving: readonly Machine[], arriving: readonly Machine[]
     world.prod.edit(machine.name, { status: index < 2 ? "terminated" : "retired" });
   }
   const { said } = await up();
-  expect(said).toMatch(/Fleet: (green|yellow \(2 of \d+ workers are unreachable)/);
+  expect(said).toMatch(/Fleet: (green|yellow \(2 retired hosts could not be reached)/);
   expect(arriving.every(({ host, device }) => host.active && device)).toBe(true);
   for (const machine of leaving) machine.isOn = false;
   await followAdvice(said);

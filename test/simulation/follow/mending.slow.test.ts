@@ -3,7 +3,7 @@
 import "./standIns";
 import { withoutWaiting } from "../stack";
 import { simulateDate } from "../walk/search";
-import { typeAll } from "./scenarios/parts";
+import { deployOf, typeAll } from "./scenarios/parts";
 import { merge } from "./scenarios/starts";
 import { firstStep } from "./screen";
 import { SimulatedWorld } from "./world";
@@ -72,11 +72,10 @@ describe("a canary that was down", () => {
   it.each([
     ["the leader is down", ["h1", "w1"]],
     ["no working host is left", ["h2", "h3", "w1", "w2", "w3"]],
-  ])("tries code only in the run after the one that mends them if %s", async (_, down) => {
+  ])("proves the code of a deploy by its health if %s", async (_, down) => {
     for (const name of down) world.fleet.hosts.faults.set(name, "stopped");
-    await merge(world, "idle");
-    expect(onNewCode()).toEqual([]);
-    await typeAll(world, "up");
+    // While nobody leads, a plain `up` begins no trial.
+    await typeAll(world, deployOf(world, "idle"));
     expect(world.fleet.awaitedOn("w2") ?? world.fleet.commitOn("w2")).toBe(world.pinned);
     expect(world.fleet.outputs.verdicts?.code).toContainEqual(
       expect.objectContaining({ commit: world.pinned, state: "proven" }),
