@@ -27,6 +27,9 @@ interface Client {
 const one = (provider: ProviderName, n: number, place?: string, kind?: string) =>
   pageOf(provider, [machine(provider, n, place)], 1, Infinity, kind);
 
+/** An earlier `sync --write` has given the machines of one account the same label. */
+const LABELS = ["team", "team", "team"];
+
 const CLIENTS: readonly (readonly [ProviderName, Client])[] = [
   [
     "aws",
@@ -56,11 +59,17 @@ const CLIENTS: readonly (readonly [ProviderName, Client])[] = [
       name: "vultr-cli",
       lists: { instance: one("vultr", 1), "bare-metal": one("vultr", 2, "", "bare_metals") },
       failure: 1,
+      scopes: LABELS,
     },
   ],
   [
     "vast",
-    { name: "vastai", lists: { instances: [1, 2].map((n) => machine("vast", n)) }, failure: 0 },
+    {
+      name: "vastai",
+      lists: { instances: [1, 2].map((n) => machine("vast", n)) },
+      failure: 0,
+      scopes: LABELS,
+    },
   ],
 ];
 
