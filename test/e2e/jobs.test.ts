@@ -157,7 +157,7 @@ onLab("jobs", () => {
   it("make the run yellow if they import a package that a host lacks", async () => {
     fleet.configure("p2p:env", { RINGRIFT_STANDIN_JOBS_IMPORT: "torch, fastapi" });
     await fleet.mustUp();
-    expect((await fleet.pulumi("preview")).stdout).toContain("h1 lacks torch; c2 lacks fastapi");
+    expect((await fleet.pulumi("preview")).stdout).toContain("c2 lacks fastapi; h1 lacks torch");
   });
 
   it("lose a secret that no longer matches their host, and leaving ends the lingering", async () => {

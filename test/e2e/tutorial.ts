@@ -27,9 +27,9 @@ have = {one.name.lower().replace("-", "_") for one in importlib.metadata.distrib
 for name in ${JSON.stringify(RINGRIFT_PACKAGES.map((line) => /^[\w-]+/.exec(line)?.[0]))}:
     key = name.lower().replace("-", "_")
     if key not in have:
-        folder = pathlib.Path(site.getsitepackages()[0], key + "-99.dist-info")
+        folder = pathlib.Path(site.getsitepackages()[0], key + "-2.9.dist-info")
         folder.mkdir(parents=True)
-        (folder / "METADATA").write_text(f"Metadata-Version: 2.1\\nName: {name}\\nVersion: 99\\n")
+        (folder / "METADATA").write_text(f"Metadata-Version: 2.1\\nName: {name}\\nVersion: 2.9\\n")
 END`;
 
 /** Boots machines; the last octet of their addresses counts from 11. */
