@@ -96,7 +96,7 @@ describe("flags", () => {
     expect(node.stdout()).toContain("STAND-IN for the P2P orchestrator");
     const readme = fs.readFileSync(path.join(node.dir, "README.md"), "utf8");
     expect(knobs(node.stdout())).toEqual(expect.arrayContaining(knobs(readme)));
-    expect(knobs(node.stdout())).toHaveLength(40);
+    expect(knobs(node.stdout())).toHaveLength(41);
   });
 
   it("include every flag of the real daemon", async () => {
