@@ -72,7 +72,8 @@ def main() -> None:
     for port in ports:
         server = ThreadingHTTPServer(("0.0.0.0", int(port)), OpenPage)
         threading.Thread(target=server.serve_forever, daemon=True).start()
-    threading.Thread(target=keep_data_server, args=[data_port], daemon=True).start()
+    if data_port:
+        threading.Thread(target=keep_data_server, args=[data_port], daemon=True).start()
     node = OwnNode()
     threading.Thread(target=watch_daemon, args=[node], daemon=True).start()
     monitor = UnifiedNodeHealthDaemon(locate_hosts_file(AI_SERVICE))

@@ -110,7 +110,7 @@ export async function deployLeader(options: LeaderOptions): Promise<DeployedLead
     async startLoop() {
       // This is the runner's order. The stand-in has none of the files in which it looks for faults.
       const all = { ...loop.unlessFault?.environment, ...launch.environment, ...loop.environment };
-      const ports = { RINGRIFT_STANDIN_LOOP_PORTS: String(await freePort()) };
+      const ports = { RINGRIFT_STANDIN_LOOP_PORTS: `,${await freePort()}` };
       return start({
         dir,
         script: "scripts/master_loop.py",

@@ -34,7 +34,8 @@ async function loopBeside({ dir, at }: Node, env: object) {
       RINGRIFT_NODE_ID: "a",
       RINGRIFT_P2P_PORT: at.split(":")[1] ?? "",
       RINGRIFT_STANDIN_LOOP_SECONDS: "0.1",
-      RINGRIFT_STANDIN_LOOP_PORTS: String(port),
+      // It gets no data server, which would outlive it.
+      RINGRIFT_STANDIN_LOOP_PORTS: `,${port}`,
       ...env,
     },
   });

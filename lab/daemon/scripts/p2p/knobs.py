@@ -35,7 +35,7 @@ KNOBS: dict[str, tuple[str, str]] = {
     "FAIL_JOBS": ("", "comma list of the types of job that fail on this node"),
     "JOBS_IMPORT": ("", "comma list of the modules that selfplay and training import"),
     "LOOP_SECONDS": ("30", "time between two rounds of master_loop.py"),
-    "LOOP_PORTS": ("8766,8771,8790", "the data server's port, and those of master_loop.py"),
+    "LOOP_PORTS": ("8766,8771,8790", "the data server's port or none, and the loop's own"),
     "LOOP_TARGET_NODE": ("", "the node for which the leading daemon queues training"),
     "PLAY_OWN_MODEL": ("0", "1: a worker evaluates a file of its own, not the leader's"),
     "PROVIDER_URL": ("", "a mock of the providers on loopback; without it nothing is rented"),
