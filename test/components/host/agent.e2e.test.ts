@@ -128,6 +128,7 @@ if (obstacle !== null) {
         "ok",
         "ok",
         "ok",
+        "ok",
         "changed",
         "changed",
         "ok",

@@ -50,7 +50,7 @@ SCRIPTS = (
 
 def of_shell(text):
     script = text + '\nprintf "%s\\0" "${A+A=$A}" "${B+B=$B}"'
-    output = subprocess.check_output(["bash", "-c", script], env=KNOWN, text=True)
+    output = subprocess.check_output(["bash", "--norc", "-c", script], env=KNOWN, text=True)
     return dict(one.split("=", 1) for one in output.split("\0") if one)
 
 
