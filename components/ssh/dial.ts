@@ -37,7 +37,7 @@ export async function withLogin<T>(
   { isNew = false, retryTimeout, isReadOnly = false }: LoginOptions = {},
 ): Promise<T> {
   const pinned = pinnedKey(connection);
-  const kept = isNew ? undefined : takeIdle(loginKey(connection));
+  const kept = isNew ? undefined : await takeIdle(loginKey(connection), !isReadOnly);
   try {
     if (kept && (isReadOnly || (await kept.answers))) return await using(kept.login, use);
   } catch (error) {

@@ -43,6 +43,10 @@ export const SESSION_TRIES = 20;
 
 /** How long an unused login stays open during a run. It is longer than the minute over which usual limits count. */
 export const IDLE = 70_000;
+/** How long a command waits for a login that is in use, before it makes another. That takes about as long. */
+export const BUSY_LOGIN = 1_000;
+/** For how long after its last answer a login is used without a check. */
+export const FRESH_LOGIN = 250;
 /** Unused logins that stay open at the same time. */
 export const MAX_IDLE_LOGINS = 256;
 

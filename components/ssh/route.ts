@@ -132,7 +132,7 @@ async function throughJump(
   const hop = { ...jump, jump: null };
   const key = loginKey(hop);
   const logIn = async (): Promise<Login> => {
-    const kept = takeIdle(key);
+    const kept = await takeIdle(key, false);
     return kept && (await kept.answers) ? kept.login : newLogin(hop, pinned, dialContext, budget);
   };
   const lease = await leaseJump(key, logIn).catch((error: unknown) => {

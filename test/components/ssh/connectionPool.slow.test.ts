@@ -3,6 +3,7 @@ import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Client } from "ssh2";
 import { probeFleet } from "../../../components/host/probe/probe";
 import { withConnectionPool } from "../../../components/ssh/connectionPool";
 import { type RunArgs, runOnHost } from "../../../components/ssh/runOnHost";
@@ -66,15 +67,46 @@ describe("withConnectionPool", () => {
     await until(() => front.open() === 0);
   });
 
-  it("makes a new connection where one is asked for, or for a command beside another", async () => {
+  it("makes a new connection where one is asked for", async () => {
     const { front, connection } = await host("127.4.5.2");
     await withConnectionPool(async () => {
       await run(connection);
       await run(connection, { isNew: true });
       expect(front.accepted()).toBe(2);
-      await Promise.all([run(connection), run(connection), run(connection)]);
-      expect(front.accepted()).toBe(3);
     });
+  });
+
+  it("lets a command wait for a short one, but not for a long one", async () => {
+    let endLong = (): void => undefined;
+    const { server, front, connection } = await host("127.4.5.8", {
+      run(channel, command) {
+        if (command === "long") endLong = () => answer("")(channel);
+        else answer("")(channel);
+      },
+    });
+    await withConnectionPool(async () => {
+      await run(connection);
+      expect(await Promise.all([run(connection), run(connection)])).toEqual([true, true]);
+      expect(front.accepted()).toBe(1);
+      const long = run(connection, { command: "long", deadline: 60_000 });
+      await until(() => server.commands.includes("long"));
+      expect(await run(connection)).toBe(true);
+      expect(front.accepted()).toBe(2);
+      endLong();
+      expect(await long).toBe(true);
+    });
+  }, 30_000);
+
+  it("checks a login before a command, unless it has just answered for the second time", async () => {
+    const { connection } = await host("127.4.5.9");
+    const check = jest.spyOn(Client.prototype, "unforwardIn");
+    await withConnectionPool(async () => {
+      for (let count = 0; count < 4; count += 1) await run(connection);
+      expect(check).toHaveBeenCalledTimes(1);
+      await sleep(300);
+      await run(connection);
+      expect(check).toHaveBeenCalledTimes(2);
+    }).finally(() => check.mockRestore());
   });
 
   const BREAKS = [
@@ -134,7 +166,7 @@ describe("withConnectionPool", () => {
       const probe = () => probeFleet([{ name: "h1", connection, request: REQUEST }]);
       await sleep(200);
       expect(await packetsAhead(probe)).toBe(2);
-      await sleep(200);
+      await sleep(300);
       expect(await packetsAhead(() => run(connection))).toBe(1);
     });
   });
