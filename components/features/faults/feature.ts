@@ -47,7 +47,7 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
       decide(seen);
       return wasWithheld !== withheldFor.length > 0;
     },
-    async finish(end) {
+    async inspect(end) {
       const before = checkouts;
       checkouts = await checkoutsAfterRun(start, end, before);
       // A preview has not seen the new commit, so it has no evidence that a fault is gone.

@@ -17,7 +17,7 @@ const SAMPLE = 2;
  * @param before what was known when the run began
  */
 export async function checkoutsAfterRun(
-  { config, connector }: RunStart,
+  { config, connector, plan }: RunStart,
   { tasks, results }: RunEnd,
   before: Checkouts,
 ): Promise<Checkouts> {
@@ -31,7 +31,12 @@ export async function checkoutsAfterRun(
       (isPreview ? isPlanned : isActivated)(results.get(name)),
   );
   const isEdited = ({ facts }: Task): boolean => facts?.source?.dirty === true;
-  const sample = moved.filter((task) => !isEdited(task)).slice(0, SAMPLE);
+  // The leader's login is in use, because the release checks ask it at the same time.
+  const isLeader = ({ name }: Task): number => Number(name === plan.coordinator);
+  const sample = moved
+    .filter((task) => !isEdited(task))
+    .sort((a, b) => isLeader(a) - isLeader(b))
+    .slice(0, SAMPLE);
   const asked = isPreview ? [] : [...sample, ...moved.filter(isEdited)];
   const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };
   const targets = asked.flatMap(({ target }) => target ?? []).map(withoutGpuCheck);

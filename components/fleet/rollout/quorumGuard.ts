@@ -36,6 +36,8 @@ export interface VoterCount {
 }
 
 const POLL_MS = 500;
+/** A restarted daemon usually meets its peers within a moment, so the pauses of that wait begin at this, and double. */
+const FIRST_POLL_MS = 50;
 /** The voters of a group are checked at the same moment. They share a poll that has begun at most this long ago. */
 const SHARED_POLL_MS = 100;
 /** A voter may be silent for this long before it counts as down. */
@@ -54,6 +56,11 @@ export class QuorumGuard {
   /** The voters whose turn has begun. A daemon that is stopping still answers, so no other may rely on its vote. */
   private readonly stopping = new Set<string>();
   private pending?: { readonly began: number; readonly facts: ReturnType<ProbeAgain> };
+  /**
+   * The answers that have ended a voter's turn or formed a group. The next voter's check follows without any wait, and
+   * uses them too. They are dropped as soon as the process waits for anything.
+   */
+  private justSeen?: ReadonlyMap<string, Facts>;
 
   /**
    * Begins to watch the voters.
@@ -105,14 +112,15 @@ export class QuorumGuard {
         continue;
       }
       if (doubtful.size === 0 || isOver) return refusal;
-      await pause();
+      await pause(POLL_MS);
     }
   }
 
   /** Probes the voters, and counts those that answer now. */
   async count(): Promise<VoterCount> {
     const voters = [...this.names, ...this.selfManaged];
-    const votes = votesOf(voters, await this.poll(true), this.selfManaged);
+    const facts = this.justSeen ?? this.passOn(await this.poll(true));
+    const votes = votesOf(voters, facts, this.selfManaged);
     const alive = [...votes.alive].filter((voter) => !this.uncounted.has(voter));
     const missing = voters.filter((voter) => !alive.includes(voter));
     return { alive, missing, spare: alive.length - this.options.quorum };
@@ -142,7 +150,7 @@ export class QuorumGuard {
   /** Waits until the node has exchanged heartbeats with every other live voter since its start, and each counts it as alive. */
   async waitUntilCounted(name: string): Promise<boolean> {
     const end = performance.now() + this.options.voterReturnMilliseconds;
-    for (;;) {
+    for (let wait = FIRST_POLL_MS; ; wait *= 2) {
       const facts = await this.poll(true);
       const found = facts.get(name);
       // A daemon behind a forwarder cannot meet an old one, which has none yet.
@@ -153,13 +161,23 @@ export class QuorumGuard {
       const isBack = (other: string) => hasMet(found, other) && counts(facts.get(other), name);
       const heard = this.selfManaged.filter((other) => isSeenAlive(other, facts));
       const hasMetAll = others.every(isBack) && heard.every((other) => hasMet(found, other));
-      if (isAlive(name, found) && !found?.oldDaemon && hasMetAll) return true;
+      if (isAlive(name, found) && !found?.oldDaemon && hasMetAll) {
+        this.passOn(facts);
+        return true;
+      }
       if (performance.now() >= end) return false;
-      await pause();
+      await pause(Math.min(wait, POLL_MS));
     }
   }
 
-  private sharedPoll(): ReturnType<ProbeAgain> {
+  private passOn(facts: ReadonlyMap<string, Facts>): ReadonlyMap<string, Facts> {
+    this.justSeen = facts;
+    setImmediate(() => delete this.justSeen);
+    return facts;
+  }
+
+  private async sharedPoll(): ReturnType<ProbeAgain> {
+    if (this.justSeen) return this.justSeen;
     const now = performance.now();
     if (this.pending && now - this.pending.began <= SHARED_POLL_MS) return this.pending.facts;
     const facts = this.poll(true).finally(() => delete this.pending);
@@ -177,4 +195,5 @@ export class QuorumGuard {
   }
 }
 
-const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, POLL_MS));
+const pause = (milliseconds: number): Promise<void> =>
+  new Promise((resolve) => setTimeout(resolve, milliseconds));

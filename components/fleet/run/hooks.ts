@@ -106,6 +106,8 @@ export interface FeatureRun {
    * @returns the tasks, with these resources or with the reason why they wait
    */
   register?(tasks: readonly Task[]): Promise<readonly Task[]>;
+  /** Reads hosts after the rollout. It runs beside the other features' `finish`, so it must not depend on that. */
+  inspect?(end: RunEnd): Promise<void>;
   /** Removes what only the last run needed. */
   finish?(end: RunEnd): Promise<void>;
   notices?(): readonly Notice[];
@@ -207,7 +209,10 @@ export class Features {
   }
 
   async finish(end: RunEnd): Promise<void> {
-    for (const run of this.runs) await run.finish?.(end);
+    const finishAll = async (): Promise<void> => {
+      for (const run of this.runs) await run.finish?.(end);
+    };
+    await Promise.all([...this.runs.flatMap((run) => run.inspect?.(end) ?? []), finishAll()]);
   }
 
   notices(): Notice[] {

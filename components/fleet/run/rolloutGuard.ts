@@ -22,6 +22,8 @@ const WORKERS_AT_END = 64;
 const ASKED_ABOUT_ROLLBACK = 3;
 /** An answer is good for this many seconds. The probes that check the quorum count too. */
 const VALID_SECONDS = 3;
+/** A check that has begun while one voter returned serves the next one for this many seconds. */
+const AHEAD_SECONDS = 1;
 
 const seconds = (): number => performance.now() / 1000;
 
@@ -32,7 +34,11 @@ export class RolloutGuard {
   private readonly trustedHosts: readonly string[];
   private readonly knownRollbacks: readonly string[];
   private readonly askedAt = new Map<string, number>();
-  private checking: Promise<unknown> = Promise.resolve();
+  /** The probes of daemons that are under way. Whoever asks a host meanwhile gets the same answer. */
+  private readonly asking = new Map<string, ReturnType<ProbeAgain>>();
+  /** The hosts whose `activate` is running. */
+  private readonly inTurn = new Set<string>();
+  private ahead?: { readonly began: number; readonly done: Promise<void> };
 
   /** @param leader is undefined if the new code is not to be judged */
   constructor(
@@ -63,12 +69,23 @@ export class RolloutGuard {
   /** Probes hosts for any caller, and also examines the answers, which saves probes of its own. */
   readonly probe: ProbeAgain = async (names, scope) => {
     const began = seconds();
-    const found = await this.probeHosts(names, scope);
+    const found = await (scope === "daemon" ? this.askDaemons(names) : this.probeHosts(names));
     // What a host has shown before its switch says nothing about the new code.
     const current = names.filter((name) => (this.detector?.switched.get(name) ?? 0) <= began);
     this.observe(new Map(current.map((name) => [name, found.get(name)])));
     return found;
   };
+
+  private async askDaemons(names: readonly string[]): ReturnType<ProbeAgain> {
+    const ask = (name: string): ReturnType<ProbeAgain> => {
+      const answer = this.probeHosts([name], "daemon").finally(() => {
+        if (this.asking.get(name) === answer) this.asking.delete(name);
+      });
+      return answer;
+    };
+    const answers = names.map((name) => this.asking.getOrInsertComputed(name, ask));
+    return new Map((await Promise.all(answers)).flatMap((one) => [...one]));
+  }
 
   observe(found: ReadonlyMap<string, Facts | undefined>): void {
     const [{ lateFailure }, now] = [this, seconds()];
@@ -89,12 +106,16 @@ export class RolloutGuard {
   }
 
   beginTurn(task: Task): void {
+    this.inTurn.add(task.name);
     if (task.name === this.leader && restarts(task))
       this.detector?.recordLeadersTurn(true, seconds());
   }
 
   endTurn(task: Task, hasSwitched: boolean): void {
     const { name, facts, activate } = task;
+    this.inTurn.delete(name);
+    // A probe that is under way may have met the old daemon.
+    this.asking.delete(name);
     if (!restarts(task)) return;
     if (name === this.leader) this.detector?.recordLeadersTurn(false, seconds());
     if (!hasSwitched || !facts || !bringsNewCode(activate.spec, facts)) return;
@@ -102,13 +123,17 @@ export class RolloutGuard {
     this.askedAt.delete(name);
   }
 
-  /** Probes the hosts that are due. Hosts whose turns come together share one check, and a check that fails stops nothing. */
-  async checkFleet({ isLast = false } = {}): Promise<void> {
-    const ask = async (): Promise<void> => {
-      const names = this.lateFailure || this.rolledBackOn ? [] : this.dueHosts(isLast);
-      if (names.length > 0) await this.probe(names, "daemon");
-    };
-    await (this.checking = this.checking.then(ask).catch(() => undefined));
+  /** Probes the hosts that are due. A check that fails stops nothing. */
+  async checkFleet({ isLast = false, isVoter = false } = {}): Promise<void> {
+    if (isVoter && this.ahead && seconds() - this.ahead.began < AHEAD_SECONDS)
+      return this.ahead.done;
+    const names = this.lateFailure || this.rolledBackOn ? [] : this.dueHosts(isLast);
+    if (names.length > 0) await this.probe(names, "daemon").catch(() => undefined);
+  }
+
+  /** Begins the next voter's check while the run waits for a restarted voter's vote, so that it costs no round trip. */
+  checkForNextVoter(): void {
+    this.ahead = { began: seconds(), done: this.checkFleet() };
   }
 
   /** Returns the hosts to ask now. The leader is asked together with any host that has the new code. */
@@ -125,7 +150,11 @@ export class RolloutGuard {
     const leader = this.tasks.flatMap(({ name, facts }) =>
       name === this.leader && facts && withNewCode.length > 0 ? name : [],
     );
-    const trustedHosts = this.trustedHosts.slice(0, ASKED_ABOUT_ROLLBACK).filter(isDue);
+    // A host whose command is running would need a second login.
+    const trustedHosts = this.trustedHosts
+      .toSorted((a, b) => Number(this.inTurn.has(a)) - Number(this.inTurn.has(b)))
+      .slice(0, ASKED_ABOUT_ROLLBACK)
+      .filter(isDue);
     return [...new Set([...withNewCode, ...leader, ...trustedHosts])];
   }
 

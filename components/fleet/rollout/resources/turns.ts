@@ -227,7 +227,8 @@ export class Turns {
 
   /** Checks the quorum, and in parallel probes other hosts for a rollback or a late failure of the new code. */
   private async checkHosts(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
-    const check = host.task.keepsRunning ? undefined : this.options.rolloutGuard?.checkFleet();
+    const { keepsRunning, isVoter } = host.task;
+    const check = keepsRunning ? undefined : this.options.rolloutGuard?.checkFleet({ isVoter });
     const [refusal] = await Promise.all([this.quorumRefusal(host, wave), check]);
     return this.stopRefusal(host, wave) ?? refusal;
   }
@@ -294,6 +295,7 @@ export class Turns {
     // known route, so no peer can count them.
     if (!this.takesVote(host, wave) || !host.task.isVoter) return "done";
     const wait = { host: host.name, wave: WAVES[wave], what: "its vote to count again" };
+    this.options.rolloutGuard?.checkForNextVoter();
     if (await runProgress.during(wait, this.quorumGuard.waitUntilCounted(host.name))) return "done";
     const seconds = this.options.voterReturnMilliseconds / 1000;
     host.log(

@@ -409,8 +409,8 @@ describe("rollOut", () => {
     expect(dialled().filter((name) => name.endsWith("activate"))).toEqual(
       live.map((name) => `${name}-activate`),
     );
-    // Before and after each of the four restarts.
-    expect(asked).toEqual(Array.from({ length: 8 }, () => live));
+    // Before the first of the four restarts, and after each.
+    expect(asked).toEqual(Array.from({ length: 5 }, () => live));
   });
 
   it("probes all voters again before it refuses a restart", async () => {
@@ -431,7 +431,7 @@ describe("rollOut", () => {
       "v1-activate",
       "v2-activate",
     ]);
-    expect(asked).toEqual([["v1", "v2"], names, names, names, names]);
+    expect(asked).toEqual([["v1", "v2"], names, names, names]);
   });
 
   it("starts a fleet in which every daemon is stopped", async () => {
