@@ -75,5 +75,7 @@ def is_same(
     repository: git.Repository, running: str, wanted: str, paths: list[str], named: list[str]
 ) -> bool:
     found = fact(repository, running, wanted, paths, named)
-    is_known = found["running"] is not None and found["link"] is None
-    return is_known and found["running"] == digest_of(entries_of(repository, wanted), paths, named)
+    if found["running"] is None or found["link"] is not None:
+        return False
+    digest = found["wanted"] or digest_of(entries_of(repository, wanted), paths, named)
+    return found["running"] == digest

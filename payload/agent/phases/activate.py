@@ -137,7 +137,8 @@ def activate(run, spec):
     run.more["release"] = release.current() or ""
     service = services.of(content["manager"], content["startScript"])
     if not spec["takeover"]:
-        for one in competitors.find():
+        # A run has named them from its probe. An installer makes none.
+        for one in [] if spec.get("runStart") else competitors.find():
             run.note("competes: %(kind)s %(id)s (%(detail)s)" % one)
         if not check_port(run, spec, service):
             return

@@ -9,7 +9,7 @@ import os
 import re
 
 from agent.python import venv
-from agent.system import files
+from agent.system import files, mounts
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -31,8 +31,12 @@ def is_installed(package: str, places: list[str]) -> bool:
     """Counts an editable install too, whose files in `places` only name the package."""
     if venv.are_there([package], places):
         return True
-    patterns = (f"__editable__.{package}-*", f"{package}.egg-link", f"{package}-*.egg")
-    return any(files.matching(f"{place}/{one}") for place in places for one in patterns)
+    starts = (f"__editable__.{package}-", f"{package}.egg-link")
+    return any(
+        name.startswith(starts) or (name.startswith(package + "-") and name.endswith(".egg"))
+        for place in places
+        for name in (entry.name for entry in mounts.list_folder(place))
+    )
 
 
 def imports_of(path: str, ai_service: str) -> Iterator[tuple[str, str]]:

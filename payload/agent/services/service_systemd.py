@@ -54,8 +54,8 @@ class Systemd:
             return SHOWN.pop(self.unit)
         return values_of(run(["systemctl", "show", self.unit, "-p", SHOW], quiet=True, timeout=15)[1])
 
-    def fact(self):
-        now = self.show()
+    def fact(self, now: "dict | None" = None):
+        now = now or self.show()
         # A masked unit may still be running until it is stopped.
         if now.get("LoadState") not in ("loaded", "masked"):
             return None
@@ -134,6 +134,9 @@ class Systemd:
         if (changed and was_known) or stale or not is_loaded or enabled != "enabled":
             # This also makes systemd read all its files again, which takes it a quarter of a second of processor time.
             must(["systemctl", "enable", self.unit])
+        else:
+            # This saves `services.recent_fact` its question.
+            self.fact(now)
         if changed:
             return changed[0]
         if stale:

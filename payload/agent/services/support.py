@@ -237,7 +237,7 @@ def install_and_start(run, spec, touched, undos):
 def settled(service, spec):
     """Whether the service is ready; waits a moment if its manager is just starting it."""
     for pause in (1, 2, 0):
-        if fault(service.fact(), spec) is None:
+        if fault(services.recent_fact(service), spec) is None:
             return True
         time.sleep(pause)
     return False

@@ -57,6 +57,17 @@ class Lacking(unittest.TestCase):
         with mock.patch.object(work_packages.files, "text_of", side_effect=AssertionError):
             self.assertIsNone(self.lacking({**texts, "site/__editable__.torch-2.9.pth": ""}))
 
+    def test_an_egg_counts_only_for_its_own_package(self):
+        for name, expected in (
+            ("torch.egg-link", None),
+            ("torch-2.9-py3.10.egg", None),
+            ("torchvision-0.2-py3.10.egg", ["torch"]),
+            ("torch-2.9.txt", ["torch"]),
+        ):
+            with self.subTest(name):
+                texts = {"scripts/play.py": "import torch", "site/" + name: ""}
+                self.assertEqual(self.lacking(texts), expected)
+
 
 class Ranges(unittest.TestCase):
     def test_only_an_open_range_is_narrowed(self):
