@@ -39,9 +39,13 @@ export function courseOf({ light, voters, groups }: Recap) {
 }
 
 /** Hosts on which a preview says that the daemon starts. */
-export function plannedStarts({ groups }: Recap): string[] {
-  return groups
-    .filter(({ kind, summary = "" }) => kind === "planned" && /(start|^install)$/.test(summary))
+export function plannedStarts({ groups, notes }: Recap): string[] {
+  return [
+    ...groups.filter(
+      ({ kind, summary = "" }) => kind === "planned" && /(start|^install)$/.test(summary),
+    ),
+    ...notes.filter(({ note }) => /^on the release that it runs: .*start$/.test(note)),
+  ]
     .flatMap(({ hosts }) => hosts)
     .sort();
 }

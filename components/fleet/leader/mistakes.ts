@@ -132,15 +132,19 @@ function lostRole(host: Host, { fleet }: LeaderEdit): Report {
     relayed !== null
       ? `is in relay mode (${relayed}), in which it cannot lead`
       : `has ${role === "" ? "no role" : `the role ${quote(role)}`}`;
-  const conflict =
-    fleet.preferredLeader === name
-      ? "preferred_leader still names it"
-      : "no other voter has role: coordinator";
+  const heir = fleet.hosts
+    .values()
+    .find((one) => one.role === "coordinator" && one.name !== name && fleet.refused.has(one.name));
+  const withoutHeir = heir
+    ? `${heir.name}, which has role: coordinator, is refused (${fleet.refused.get(heir.name)?.join("; ")})`
+    : "no other voter has role: coordinator";
+  const conflict = fleet.preferredLeader === name ? "preferred_leader still names it" : withoutHeir;
+  const remedy = relayed === null ? "set role: coordinator" : "turn its relay mode off";
   return {
     code: "coordinator-missing",
     path: ["hosts", name, "role"],
     message: `the leader ${lack}, but ${conflict}`,
-    hint: `${relayed === null ? "set role: coordinator" : "turn its relay mode off"}, or name a successor with fleet leader NAME --write`,
+    hint: `${heir ? "pull the latest inventory; if it is the latest, " : ""}${remedy}, or name a successor with fleet leader NAME --write`,
   };
 }
 

@@ -17,6 +17,7 @@ class Stack extends SimulatedStack {
   commit = 1;
   hasFailed = false;
   readonly retired = new Set<string>();
+  readonly wasRetired = new Set<string>();
 
   constructor(voters: readonly string[]) {
     super(HOSTS, voters);
@@ -59,8 +60,12 @@ function disturb(stack: Stack, dice: Dice, step: number): void {
     const others = stack.voters.filter((one) => one !== host);
     stack.voters = stack.voters.includes(host) ? others : [...others, host];
   }
+  // A retired host's certificate is revoked. It may return without a new one, unless it is to lead.
+  if (stack.wasRetired.delete(stack.leader))
+    stack.edit(stack.leader, { p2p_key_generation: step + 1 });
   stack.retired.clear();
   if (dice.chance(0.15)) stack.retired.add(dice.pick(HOSTS.filter((one) => one !== stack.leader)));
+  for (const name of stack.retired) stack.wasRetired.add(name);
   const share = dice.pick([0, 1, "100%"]);
   stack.settings = {
     env: dice.chance(0.3) ? { STEP: step } : (stack.settings["env"] ?? {}),
@@ -103,6 +108,17 @@ describe("a preview", () => {
     expect((await stack.compare()).reasons).toEqual([
       "the change of voters is not finished: the leader has h1, h2, h3, h4",
     ]);
+  });
+
+  it("says why a host with a revoked certificate cannot take the lead", async () => {
+    const stack = await installed(["h1", "h2", "h3"]);
+    stack.retired.add("h2");
+    await stack.compare();
+    stack.retired.clear();
+    stack.leader = "h2";
+    await expect(stack.compare()).rejects.toThrow(
+      "h2, which has role: coordinator, is refused (its certificate is revoked) (pull the latest inventory",
+    );
   });
 
   it("counts a voter that up would start, and not one that is off", async () => {
