@@ -82,7 +82,7 @@ export function adviceOnSettings(moves: ReadonlyMap<string, ReleaseMove>, pin: S
     ],
     entries: [
       lines.length > 0
-        ? "The next `up` undoes this rollback, unless the stack's settings agree with it:"
+        ? "The stack's settings do not agree with this rollback yet:"
         : `p2p:source.commit agrees with the rollback${pin.writtenTo ? "" : " in this checkout, which may be out of date"}.`,
       ...lines.map((line) => `  ${line}`),
       `\`fleet preview${stackFlagOf(pin)}\` shows whatever still differs, such as settings that changed in the same run.`,

@@ -91,7 +91,7 @@ describe("a rollback", () => {
     expect(advice).toEqual([
       expect.stringMatching(/^To roll back h1: npx fleet install h1 --rollback --for \S+$/),
       expect.stringMatching(/^A switch may still be pending on w3/),
-      "The next `up` undoes this rollback, unless the stack's settings agree with it:",
+      "The stack's settings do not agree with this rollback yet:",
       `  pulumi config set --path p2p:source.commit ${"1".padEnd(40, "a")}`,
       expect.stringMatching(/^`fleet preview` shows/),
       expect.stringMatching(/^To try again later on w3: npx fleet rollback --for \S+$/),
