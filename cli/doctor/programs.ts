@@ -1,4 +1,4 @@
-/** Checks the programs on the operator's machine: Node, the Pulumi CLI, its plugins, and the project's packages. */
+/** Checks the programs on the operator's machine: the Pulumi CLI, its plugins, and the project's packages. */
 
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -10,7 +10,7 @@ import { projectRoot } from "../../components/shared/projectRoot";
 import { findExecutable } from "../../components/shared/pulumiFiles/executables";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { compareVersions } from "../../components/shared/version";
-import { dependencies, engines } from "../../package.json";
+import { dependencies } from "../../package.json";
 import { pulumiHome } from "../shared/stack/login";
 import { choosePulumi, type PulumiCommand } from "../shared/stack/pulumi";
 import { type Check, failed, ok, reasonOf, warning } from "./check";
@@ -18,13 +18,6 @@ import { pulumiCall } from "./pulumiCall";
 
 const versionIn = (text: string): string => /\d+(\.\d+)+/.exec(text)?.[0] ?? "";
 const INSTALL = "https://www.pulumi.com/docs/install/";
-
-export function checkNode(version: string): Check {
-  const oldest = versionIn(engines.node);
-  return compareVersions(version, oldest) >= 0
-    ? ok("node", version)
-    : failed("node", `${version} is too old`, `install Node ${oldest} or newer`);
-}
 
 /** Returns whether this is the lab's launcher, which brings its own language host and plugins. */
 const isLab = ({ command }: PulumiCommand): boolean =>

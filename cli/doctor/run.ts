@@ -14,11 +14,11 @@ import { printJson } from "../shared/terminal/terminal";
 import { checkCloudflare, checkProvider, checkTailscale } from "./apis";
 import { type BackendChecks, checkBackend, type OpenConfig } from "./backend";
 import { blindSpots } from "./blindSpots";
-import { type Check, failed, reasonOf, renderCheck, skipped, withoutSecrets } from "./check";
+import { type Check, failed, ok, reasonOf, renderCheck, skipped, withoutSecrets } from "./check";
 import { checkCode } from "./code";
 import { askOfPasses, lastOutputs } from "./lastRuns";
 import { checkProduction, type ProductionStack } from "./production";
-import { checkNode, checkPackages, checkPlugins, checkPulumi } from "./programs";
+import { checkPackages, checkPlugins, checkPulumi } from "./programs";
 import {
   checkInventory,
   checkProject,
@@ -54,7 +54,8 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
     }
   };
 
-  report(checkNode(process.versions.node));
+  // An older Node has ended the command before this.
+  report(ok("node", process.versions.node));
   const { check: cli, pulumi } = await checkPulumi(env);
   const { check: projectFile, project } = checkProject();
   report(cli, projectFile, ...(project ? [checkPackages(project.file)] : []));

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { checkCloudflare, checkProvider, checkTailscale } from "../../cli/doctor/apis";
 import { checkBackend, checkLock } from "../../cli/doctor/backend";
 import { failed, withoutSecrets } from "../../cli/doctor/check";
-import { checkNode, checkPlugins, checkPulumi } from "../../cli/doctor/programs";
+import { checkPlugins, checkPulumi } from "../../cli/doctor/programs";
 import { pulumiCall } from "../../cli/doctor/pulumiCall";
 import { checkSsh } from "../../cli/doctor/ssh";
 import { loadInventory } from "../../hosts/inventory";
@@ -26,9 +26,7 @@ function script(name: string, body: string): string {
   return join(folder, name);
 }
 
-it("requires the versions of Node and Pulumi that the package names", async () => {
-  const nodes = ["25.10.0", "26.0.0", "100.0.0"];
-  expect(nodes.map((one) => checkNode(one).status)).toEqual(["failed", "ok", "ok"]);
+it("requires the version of Pulumi that the package names", async () => {
   const message = async () => (await checkPulumi({ PATH: folder })).check.message;
   script("pulumi", "echo v3.99.0");
   expect(await message()).toBe("3.99.0 is too old");
