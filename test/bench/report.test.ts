@@ -1,5 +1,4 @@
 import { reportOf } from "./fleet/report";
-import { withRollout } from "./fleet/rolloutSection";
 
 const COSTS = { processor: 1, hosts: 5, memory: 2 ** 20, others: 0, failed: false, roundTrips: [] };
 
@@ -54,18 +53,6 @@ describe("the page of the fleet benchmark", () => {
     const { page } = reportOf("", [result("Ansible", [400])]);
     const older = page.replace(/p2p-fleet [\d.]+ on/, "p2p-fleet 0.1.0 on");
     expect(rowsOf(reportOf(older, [result("plain ssh", [2])]).page)).toHaveLength(1);
-  });
-
-  it("keeps the rollout's section, which only that benchmark replaces", () => {
-    const shipped = (tool: string, seconds: number) => ({ tool, seconds, memory: 2 ** 21 });
-    const preview = (page: string) => reportOf(page, [result("plain ssh", [2])]).page;
-    const first = withRollout(preview(""), [shipped("pyinfra", 7)]);
-    const runs = [shipped("ours", 10), shipped("pyinfra", 40)];
-    expect(rowsOf(preview(withRollout(first, runs)))).toEqual([
-      "| nothing to change | plain ssh | 2.0 s | one run | 1.0 | 1.0 s | 0.10 s | 1 MB |",
-      "| ours | 10.0 s | 0.25 | 2 MB |",
-      "| pyinfra | 40.0 s | 1.00 | 2 MB |",
-    ]);
   });
 
   it("divides a preview into its parts, and keeps those of other fleets", () => {

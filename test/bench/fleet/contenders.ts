@@ -6,6 +6,7 @@ import { stringify } from "yaml";
 import { SAVE_ONCE, SAVE_ONCE_HOSTS } from "../../../components/fleet/report/stateSaves";
 import { PARALLELISM } from "../../../components/fleet/run/stepNotes";
 import { projectRoot } from "../../../components/shared/projectRoot";
+import { DOWNGRADE_VARIABLE } from "../../../components/shared/version";
 import { chooseLabEngine } from "../../../lab/fleet/labEngine";
 import { linkProgram, programCommands } from "../../../lab/fleet/program";
 import { run } from "../../../lab/fleet/run";
@@ -63,8 +64,7 @@ export function plainSsh({ lab, names }: BenchLab): Contender {
   return { name: "plain ssh", look, status: look };
 }
 
-/** @param votersAtOnce the size of the groups in which voters get a new commit, before their leader */
-export function pyinfra(bench: BenchLab, bin: string, votersAtOnce = 1): Contender {
+export function pyinfra(bench: BenchLab, bin: string): Contender {
   const { lab, folder } = bench;
   const inventory = join(folder, "inventory.py");
   const ssh = {
@@ -96,10 +96,7 @@ export function pyinfra(bench: BenchLab, bin: string, votersAtOnce = 1): Contend
     return deploy(
       "ship.py",
       "-y",
-      bench.names.map((name) => [
-        name,
-        { ...source, wave: waveOf(name), voters_at_once: votersAtOnce },
-      ]),
+      bench.names.map((name) => [name, { ...source, wave: waveOf(name) }]),
     );
   };
   return {
@@ -176,6 +173,12 @@ export function ours(
     ship: apply,
   };
 }
+
+/** Lets an earlier release take the hosts. */
+export const mayGoBack = (one: Command): Command => ({
+  ...one,
+  env: { ...one.env, [DOWNGRADE_VARIABLE]: "true" },
+});
 
 /** `fleet up --yes` as users run it, which makes a preview first. */
 export function fleetUp({ lab }: BenchLab, cli: string): Contender {

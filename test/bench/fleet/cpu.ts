@@ -11,12 +11,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { projectRoot } from "../../../components/shared/projectRoot";
-import { DOWNGRADE_VARIABLE } from "../../../components/shared/version";
 import { silent } from "../../../lab/fleet/progress";
 import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
 import { median } from "../median";
 import { allRunLatest, publishCommit, useRepository } from "./commits";
-import { fleetDeploy, ours } from "./contenders";
+import { fleetDeploy, mayGoBack, ours } from "./contenders";
 import { type BenchLab, spellOutDefaults, startLab } from "./hosts";
 import { type Command, measure, type Measured, settled } from "./measure";
 
@@ -30,10 +29,6 @@ async function takeTurn(bench: BenchLab, cli: string, checkout: string): Promise
     return measure(bench.lab, commands);
   };
   const version = ours(bench, cli, { checkout });
-  const mayGoBack = (one: Command) => ({
-    ...one,
-    env: { ...one.env, [DOWNGRADE_VARIABLE]: "true" },
-  });
   await measure(bench.lab, version.apply().map(mayGoBack));
   const preview = await timed(version.look());
   publishCommit(bench);

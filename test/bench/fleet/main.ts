@@ -9,9 +9,10 @@
  *
  * `--against` adds the program of another checkout of this project, with its node_modules, under its commit ID. The
  * hosts get that version before each of its runs, and this one afterwards, so that no timed run includes an upgrade.
+ * It ships a commit with its `fleet deploy`.
  * Each scenario runs once for each of `--latencies`, the milliseconds that are added to the controller's round trips.
  * `--only` takes beginnings of scenario names. `--without pyinfra:nothing` leaves a tool out of one scenario.
- * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 180 s is done once.
+ * Default: the team's 17 hosts with systemd; 3 rounds. What takes more than 120 s is done once.
  * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
  *
  * Writes its results into docs/reference/performance.md, replacing older ones of the same kind, and redraws the picture.
@@ -33,6 +34,7 @@ import {
   fleetDeploy,
   fleetUp,
   installTools,
+  mayGoBack,
   ours,
   plainSsh,
   pyinfra,
@@ -56,7 +58,8 @@ import { copyWanted } from "./wanted";
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
 /** Seconds of a run that is not repeated. */
-const TOO_LONG = 180;
+const TOO_LONG = 120;
+const TEAMS_HOSTS = 17;
 
 async function rounds(
   bench: BenchLab,
@@ -120,11 +123,10 @@ function variants(bench: BenchLab, cli: string, against: string | undefined): Co
   if (against === undefined) return own;
   const commit = execFileSync("git", ["-C", against, "rev-parse", "--short", "HEAD"]).toString();
   const other = ours(bench, cli, { checkout: resolve(against) });
-  const switches = { enter: other.apply, leave: ours(bench, cli).apply };
-  return [
-    ...own,
-    { ...other, ...switches, status: undefined, name: `${OURS} of ${commit.trim()}` },
-  ];
+  const switches = { enter: () => other.apply().map(mayGoBack), leave: ours(bench, cli).apply };
+  const { ship: deploy } = fleetDeploy(bench, cli, resolve(against));
+  const name = `${OURS} of ${commit.trim()}`;
+  return [...own, { ...other, ...switches, ship: deploy, status: undefined, name }];
 }
 
 function isLeftOut(without: readonly string[], tool: string, scenario: Scenario): boolean {
@@ -220,10 +222,7 @@ async function main(): Promise<void> {
   if (options.latencies.length === 0 || !options.latencies.every((one) => one >= 0))
     throw new Error("--latencies takes milliseconds, such as 0,80");
   const counts = positionals.map(Number).filter((count) => count > 0);
-  for (const count of counts) await compare(count, options);
-  if (counts.length > 0) return;
-  for (const count of options.containers ? [] : [10, 50, 100]) await compare(count, options);
-  for (const count of [50, 200]) await compare(count, { ...options, containers: true });
+  for (const count of counts.length > 0 ? counts : [TEAMS_HOSTS]) await compare(count, options);
 }
 
 main().catch((error: unknown) => {

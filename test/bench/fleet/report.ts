@@ -6,7 +6,6 @@ import { median } from "../median";
 import { type Measured } from "./measure";
 import { PROFILE, profileOf } from "./profile";
 import { OURS, type Result } from "./result";
-import { ROLLOUT } from "./rolloutSection";
 
 /** A line of a table, as it is written there. */
 interface Row extends Required<Omit<Result, "runs">> {
@@ -129,15 +128,14 @@ function merge(known: readonly Row[], measured: readonly Row[]): Row[] {
 }
 
 /**
- * @param before the page so far; with another version or number of cores, only the section of the rollout stays
+ * @param before the page so far; with another version or number of cores, nothing of it stays
  * @param results of one scenario in one lab
  */
 export function reportOf(
   before: string,
   results: readonly Result[],
 ): { readonly page: string; readonly picture: string } {
-  const [own = "", rollout] = before.split(ROLLOUT);
-  const [tables = "", profile = ""] = own.includes(LABEL) ? own.split(PROFILE) : [];
+  const [tables = "", profile = ""] = before.includes(LABEL) ? before.split(PROFILE) : [];
   const floor = Math.min(...results.map(secondsOf));
   const all = merge(
     rowsOf(tables),
@@ -163,13 +161,13 @@ Run times of ${LABEL}, with its default settings, Node ${parseInt(process.versio
 
 ## Method
 
-- The controller and all lab hosts share one machine, and the hosts run systemd. All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`. pyinfra checks each of p2p-fleet's files singly.
-- Real daemons do not use the controller's cores. So the lab's daemons call each other less often, and a run starts when they are idle. The forwarders keep checking their paths. The quick daemon stops at once.
+- The controller and all lab hosts share one machine, and the hosts run systemd. All tools apply the same configuration, take turns on the same hosts, and check all at once. Plain ssh only logs in and runs \`true\`. pyinfra checks each of p2p-fleet's files singly.
+- Real daemons do not use the controller's cores. So the lab's daemons call each other less often, and a run starts when they are idle. The forwarders keep checking their paths. The quick daemon stops at once. The realistic one imports 400 more sources, waits 3 s before it listens, and is killed 20 s after SIGTERM (the default of \`p2p:stopSeconds\`).
 - For a new commit, every host fetches from a repository on its own disk. Both tools restart one worker first, then the five voters one at a time and the workers eight at a time. p2p-fleet restarts workers during the voters' turns, and pyinfra after them.
 - pyinfra's script only fetches, checks out, restarts and waits for an answer. It has no probe, no check of the quorum or of running training, and no rollback, and a failed canary does not stop it.
-- The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet deploy\` makes a preview first. No row has the canary's soak, which by default adds 60 s.
+- The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet deploy\` makes a preview first. No row has the canary's soak, which by default adds 60 s, or the wait for the leader's first claim.
 - Where hosts are some milliseconds away, a relay delays every frame between the controller and a host, for all tools alike. It runs on the same cores, with real-time priority, and loses nothing. Hosts reach each other at once. "Round trip" has the median and the longest of five measurements a second during the runs.
-- With the quick daemon, both cores are busy nearly all the time, so latency hardly shows. p2p-fleet loses there, because it probes each host twice and checks more.
+- With the quick daemon, the two cores set the pace. p2p-fleet loses there, because it starts Pulumi and probes each host twice, and checks more ([time line](../../test/bench/README.md#the-time-line-of-a-deploy)).
 - The ratio compares a median with the fastest one of the same scenario and table. The machine's speed varies, so do not compare two tables.${earlier}
 - "CPU per host" includes the login and the host's daemon. Memory is the sum of the controller's processes.${busy}`;
   const previews = all.filter(
@@ -177,12 +175,7 @@ Run times of ${LABEL}, with its default settings, Node ${parseInt(process.versio
   );
   const lowest = Math.min(...previews.map(({ latency }) => latency));
   return {
-    page: [
-      head,
-      ...parts,
-      profileOf(profile, results),
-      ...(rollout ? [ROLLOUT + rollout] : []),
-    ].join("\n\n"),
+    page: [head, ...parts, profileOf(profile, results)].join("\n\n"),
     picture: picture(previews.filter(({ latency }) => latency === lowest)),
   };
 }

@@ -12,7 +12,7 @@ SWITCH = [
 ]
 
 server.shell(name="fetch", commands=[f"{GIT} fetch -q {host.data.repository} {host.data.commit}"])
-WAVES = ("canary", 1), ("voter", host.data.voters_at_once), ("leader", 1), ("worker", 8)
+WAVES = ("canary", 1), ("voter", 1), ("leader", 1), ("worker", 8)
 for wave, at_once in WAVES:
     commands = [" && ".join(SWITCH)] if host.data.wave == wave else []
     server.shell(name=wave, commands=commands, _parallel=at_once)

@@ -1,0 +1,2 @@
+require("../../bin/runtime/transpile.js");
+require("./standby.ts");
