@@ -5,7 +5,7 @@ import { forOption } from "../shared/options/forOption";
 import { notes } from "../shared/options/helpText";
 import { inventoryOption, stackOption } from "../shared/stack/settings";
 import { UsageError } from "../shared/terminal/usageError";
-import { type InstallOptions } from "./run";
+import { type InstallOptions } from "./common";
 
 export function installCommand(): Command {
   return new Command("install")

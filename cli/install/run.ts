@@ -10,7 +10,6 @@ import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/run/versions";
 import { readState } from "../../components/fleet/state/read";
 import { type Connector } from "../../components/host/connector";
-import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
@@ -19,52 +18,20 @@ import { wordedFor } from "../shared/health/alike";
 import { commitIn, hostsLeftBehind, lacksTrial, whyTakenBack } from "../shared/mac/code";
 import { disarmWorkers } from "../shared/mac/disarm";
 import { whyStillLeads } from "../shared/mac/holds";
-import {
-  afterMacRollback,
-  replaceFolder,
-  type Surroundings,
-  tryFirst,
-  updateOthers,
-} from "../shared/mac/installSteps";
+import { replaceFolder, tryFirst, updateOthers } from "../shared/mac/installSteps";
 import { holdFor } from "../shared/mac/keep";
-import { restartMac, rollBackMac } from "../shared/mac/rollback";
-import { type MacLogin, NO_LOGIN, sendFolder } from "../shared/mac/sendFolder";
+import { NO_LOGIN, sendFolder } from "../shared/mac/sendFolder";
 import { releaseOn, surveyAll } from "../shared/mac/turn";
-import { NOT_UNLOCKED, unlock } from "../shared/mac/unlock";
-import { type ForOptions } from "../shared/options/forOption";
-import { findTarget, type InventoryOptions, type Target } from "../shared/remote/target";
-import { deploysIn, refuseIfOvertaken } from "../shared/restarts/fleetDeploys";
-import { HostSelection, partition, type Probes } from "../shared/restarts/hostSelection";
+import { findTarget, type Target } from "../shared/remote/target";
+import { HostSelection, partition } from "../shared/restarts/hostSelection";
 import { hostSteps, operationOn } from "../shared/restarts/hostSteps";
-import { type HostResult, INTERRUPTED } from "../shared/restarts/results";
-import { describeMove, moveOf } from "../shared/restarts/rollbackPlan";
-import { stepByName } from "../shared/restarts/rollbackSteps";
 import { readFolder } from "../shared/stack/nodeFolder";
 import { readOutputs } from "../shared/stack/outputs";
 import { canAsk, confirm } from "../shared/terminal/confirm";
 import { printNext } from "../shared/terminal/printNext";
 import { tableWidth } from "../shared/terminal/terminal";
-import { UsageError } from "../shared/terminal/usageError";
-
-export interface InstallOptions extends InventoryOptions, ForOptions {
-  readonly check?: boolean;
-  readonly uninstall?: boolean;
-  readonly rollback?: boolean;
-  readonly restart?: boolean;
-  readonly folder?: string;
-  readonly force?: boolean;
-  readonly allowDowngrade?: boolean;
-  readonly claimHosts?: boolean;
-  readonly endJobs?: boolean;
-  readonly leaveData?: boolean;
-}
-
-interface Ending {
-  readonly code: number;
-  readonly verdict: string;
-  readonly note?: string;
-  readonly steps?: readonly NextStep[];
-}
+import { type Ending, type InstallOptions, refused, surroundingsOf, withRoot } from "./common";
+import { operate } from "./operate";
 
 /** Returns the exit code. */
 export async function install(name: string, options: InstallOptions): Promise<number> {
@@ -81,26 +48,10 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   return code;
 }
 
-const refused = (name: string, why: string, ...steps: NextStep[]): Ending => ({
-  code: 1,
-  verdict: `Nothing was changed on ${name}, because ${why}.`,
-  steps,
-});
-
 const UNTRIED = "no canary has tried the code yet";
 
 const kept = (name: string): string =>
   `${name} has the present leader, voters, nodes and secrets, on the code that it ran before.`;
-
-function surroundingsOf(
-  selection: HostSelection,
-  probes: Probes,
-  { stack, file }: InstallOptions,
-): Surroundings {
-  const { source, repair } = selection.settings;
-  const deploys = deploysIn(selection, probes);
-  return { scope: { stack, file }, deploys, pinned: source?.commit, hasRepair: repair !== null };
-}
 
 /** Runs the installer with the stack's folder, unless the fleet knows something against its code. */
 async function send(target: Target, options: InstallOptions): Promise<Ending> {
@@ -239,74 +190,4 @@ async function runWith(
   const command = commandLine({ stack, file }, "install", name, ...digest, ...flags);
   const advice = "Do what the installer's error says, and then try again";
   return { code, verdict, steps: [byHand(advice, command)] };
-}
-
-/** Rolls the Mac back, or restarts it. Neither needs a folder, so both work without the stack's state. */
-async function operate(name: string, options: InstallOptions): Promise<Ending | undefined> {
-  const selection = HostSelection.open([name], options, ["healthSeconds"]);
-  const [host] = selection?.chosen ?? [];
-  if (!selection || !host) return undefined;
-  const { stack, file, restart } = options;
-  const [action, verb, done] = restart
-    ? (["restart", "restart", "restarted"] as const)
-    : (["rollback", "roll back", "rolled back"] as const);
-  if (!host.byInstaller)
-    throw new UsageError(
-      `${name} does not have p2p_managed: installer`,
-      commandLine({ stack, file }, action, name),
-    );
-  // The other hosts know of the deploys and rollbacks that the Mac has missed.
-  const probes = await surveyAll(selection);
-  // This command cannot wait for a job, so it is repeated afterwards.
-  const again = (_: readonly string[], ...flags: string[]): string =>
-    commandLine(
-      { stack, file, deployId: options.for },
-      "install",
-      name,
-      `--${action}`,
-      ...flags.filter((flag) => flag !== "--wait-for-jobs"),
-    );
-  const operation = { ...operationOn(selection, probes, options), verb, again };
-  const unfinished = (code: number, result: HostResult): Ending => ({
-    code,
-    verdict: `${name} was not ${done}: ${result.detail}`,
-    steps: hostSteps([result], operation),
-  });
-  const facts = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
-  if (!facts) {
-    const [result] = partition([host], probes).unusable;
-    return result && unfinished(NO_LOGIN, result);
-  }
-  if (restart)
-    return withRoot(host, async (asRoot) => {
-      const result = await restartMac(selection, { host, facts }, asRoot, options);
-      return result.outcome === "done"
-        ? { code: 0, verdict: `${name} was restarted.` }
-        : unfinished(1, result);
-    });
-  const around = surroundingsOf(selection, probes, options);
-  const { deploys } = around;
-  refuseIfOvertaken(deploys, options, true);
-  if (options.for !== undefined && deploys.keepsLaterDeploy(name, options.for))
-    return refused(name, "it has a later deploy");
-  const [move, step] = [moveOf(facts), stepByName(facts, deploys.on(name))];
-  if (move && step.kind === "refuse")
-    return unfinished(1, { host: name, outcome: "failed", detail: step.why, cause: "no-way-back" });
-  return withRoot(host, async (asRoot) => {
-    const result = await rollBackMac(selection, { host, facts }, asRoot, options);
-    if (result.outcome !== "done") return unfinished(1, result);
-    const verdict = `${name} was rolled back${move ? ` ${describeMove(move)}` : ""}.`;
-    return { code: 0, verdict, steps: afterMacRollback(name, move, around) };
-  });
-}
-
-function withRoot(host: MacLogin, work: (asRoot: Connector) => Promise<Ending>): Promise<Ending> {
-  return withSsh(async (connector) => {
-    const asRoot = await unlock(connector, host);
-    if (typeof asRoot !== "string") return work(asRoot);
-    if (asRoot === "cancelled" && !process.stdin.isTTY)
-      throw new UsageError(`sudo on ${host.name} needs a password`, "run this on a terminal");
-    const code = asRoot === "cancelled" ? INTERRUPTED : 1;
-    return { code, verdict: `${host.name}: ${NOT_UNLOCKED[asRoot]}` };
-  });
 }

@@ -12,7 +12,8 @@ import {
 import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
 import { escapeHtml } from "../../components/shared/html";
-import { type FleetStatus, type HostStatus } from "../shared/health/fleetStatus";
+import { type FleetStatus } from "../shared/health/fleetStatus";
+import { type HostStatus } from "../shared/health/hostStatus";
 import { byNumber } from "../shared/health/providers";
 import { ENTRY_ERROR } from "../shared/health/refused";
 import { type Column, idOf, small, table, time } from "./html";

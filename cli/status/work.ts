@@ -4,7 +4,7 @@ import { jobCount } from "../../components/fleet/work/judge";
 import { describeActivity, describePercent, summarizeWork } from "../../components/fleet/work/text";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
-import { type HostStatus } from "../shared/health/fleetStatus";
+import { type HostStatus } from "../shared/health/hostStatus";
 import { colour } from "../shared/terminal/terminal";
 import { indentedTable } from "./section";
 

@@ -1,7 +1,8 @@
 /** An invented fleet's status, for the page's tests and its picture in the docs. */
 
 import { adviserFor } from "../../cli/shared/advice/adviser";
-import { type FleetStatus, type HostStatus } from "../../cli/shared/health/fleetStatus";
+import { type FleetStatus } from "../../cli/shared/health/fleetStatus";
+import { type HostStatus } from "../../cli/shared/health/hostStatus";
 import { renderPage } from "../../cli/status/page";
 import { fleetCost, priceOf } from "../../components/features/monitoring/cost/cost";
 import { type WorkStatus } from "../../components/fleet/work/types";

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { exitCodeOf } from "../../cli/shared/health/exitCode";
-import { type HostStatus } from "../../cli/shared/health/fleetStatus";
+import { type HostStatus } from "../../cli/shared/health/hostStatus";
 import { byProvider } from "../../cli/shared/health/providers";
 import { withSince } from "../../cli/shared/health/since";
 import { renderPage } from "../../cli/status/page";

@@ -2,7 +2,8 @@
 
 import { readFileSync, rmSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { type FleetStatus, type HostStatus } from "../../cli/shared/health/fleetStatus";
+import { type FleetStatus } from "../../cli/shared/health/fleetStatus";
+import { type HostStatus } from "../../cli/shared/health/hostStatus";
 import { recapVariable } from "../../components/fleet/common/recapFile";
 import { type Recap } from "../../components/fleet/report/report";
 import { DISK_FREE_SHARE } from "../../components/host/notes/disk";

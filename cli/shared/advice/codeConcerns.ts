@@ -10,8 +10,9 @@ import { awaitsRun, describePending, isStillPending } from "../../../components/
 import { alike } from "../health/alike";
 import { type FleetCode } from "../health/code";
 import { type Concern } from "../health/concern";
-import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
+import { type FleetStatus } from "../health/fleetStatus";
 import { codeNeedOf, lastFailureOn, switchesByItself } from "../health/hostNeeds";
+import { type HostStatus } from "../health/hostStatus";
 import { describeRollout } from "../health/rollout";
 import { type Adviser } from "./adviser";
 import { pinStep } from "./codeSteps";

@@ -3,7 +3,7 @@
 import { isAffected } from "../../../components/fleet/checks/leaderContact";
 import { factsOf } from "../../../components/fleet/conditions/commandDecision";
 import { type FleetObservation } from "./explain";
-import { type HostStatus } from "./fleetStatus";
+import { type HostStatus } from "./hostStatus";
 
 /** Says what is wrong with a host's certificate, or returns undefined if nothing is known to be. */
 export function certificateFault(

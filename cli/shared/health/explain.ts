@@ -20,7 +20,8 @@ import { type Finding, isAboutHost } from "../../../hosts/finding";
 import { hostPort } from "../../../hosts/plan/addresses";
 import { type ShownAction, shownAction } from "../../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type HostPlan } from "../../../hosts/plan/types";
-import { type HostsStatus, type HostStatus, type LeaderStatus } from "./fleetStatus";
+import { type HostsStatus, type LeaderStatus } from "./fleetStatus";
+import { type HostStatus } from "./hostStatus";
 import { type StatusState } from "./since";
 
 /** Holds the status and the answers of the hosts that were asked. */

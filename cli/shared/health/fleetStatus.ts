@@ -1,20 +1,15 @@
-/** Judges each host and the fleet by what the probes have found. */
+/** Judges the fleet by what the probes have found. */
 
 import { describeLoss } from "../../../components/features/copies/loss";
-import { findCopy } from "../../../components/features/copies/standbyCopy";
-import { describeDrain } from "../../../components/features/drain/text";
 import { describeFailover } from "../../../components/features/failover/text";
 import { identityStatus, type IdentityStatus } from "../../../components/features/identity/status";
-import { type FleetCost, type Price } from "../../../components/features/monitoring/cost/cost";
-import { pathsOf, type PathsStatus } from "../../../components/features/paths/health";
+import { type FleetCost } from "../../../components/features/monitoring/cost/cost";
 import { type UnmanagedNode } from "../../../components/features/rentals/unmanaged";
-import { sightingOf, statusOf } from "../../../components/features/selfManaged/sighting";
 import { type OpenNames } from "../../../components/features/tunnels/openNames";
 import { failedChecks } from "../../../components/fleet/checks/judge";
 import { findLostContact, type LostContact } from "../../../components/fleet/checks/leaderContact";
 import { type FailedCheck, groupChecks } from "../../../components/fleet/checks/text";
 import { findNoContact, type NoContact } from "../../../components/fleet/conditions/noContact";
-import { runningCommit } from "../../../components/fleet/deploys/hostRecord";
 import {
   describeStragglers,
   idleCoordinators,
@@ -22,83 +17,30 @@ import {
 } from "../../../components/fleet/leader/followers";
 import { formerLeaderWarning } from "../../../components/fleet/leader/leadershipText";
 import { formerLeadersOn } from "../../../components/fleet/leader/part";
-import { sharedCheckouts, sharedCheckoutText } from "../../../components/fleet/membership/machines";
-import { type Bound, boundOf } from "../../../components/fleet/report/exposure";
-import { ISOLATED, isolatedNodes } from "../../../components/fleet/report/isolation";
-import { type NodeStatus, stateOf, withRemarks } from "../../../components/fleet/report/state";
-import { STATES } from "../../../components/fleet/report/states";
-import {
-  awaitsLead,
-  judgeLeadership,
-  type Leadership,
-} from "../../../components/fleet/voters/leadership";
+import { sharedCheckouts } from "../../../components/fleet/membership/machines";
+import { isolatedNodes } from "../../../components/fleet/report/isolation";
+import { judgeLeadership, type Leadership } from "../../../components/fleet/voters/leadership";
 import { isAlive, isSeenAlive } from "../../../components/fleet/voters/quorum";
-import { judgeWork, leaderLimits } from "../../../components/fleet/work/judge";
-import { type Problem, type WorkStatus } from "../../../components/fleet/work/types";
+import { leaderLimits } from "../../../components/fleet/work/judge";
+import { type Problem } from "../../../components/fleet/work/types";
 import { type Facts } from "../../../components/host/facts";
-import { type DrainFact } from "../../../components/host/facts/drain";
-import { type GpuStatus, gpuStatus } from "../../../components/host/facts/gpu";
-import { describeStorage, findStorageProblem } from "../../../components/host/facts/storage";
-import { diskWarnings, NO_DATA_GUARD } from "../../../components/host/notes/disk";
-import {
-  cpuQuotaWarnings,
-  torchWarnings,
-  uncheckedTorch,
-} from "../../../components/host/notes/jobs";
-import { textsOf } from "../../../components/host/notes/note";
-import { describeOpenPorts } from "../../../components/host/notes/openPorts";
-import { lacksStartFiles, startWarnings } from "../../../components/host/notes/start";
-import { volumeWarnings } from "../../../components/host/notes/volume";
 import { type ProbeResult } from "../../../components/host/probe/types";
-import { whyTooNew, type WrittenBy } from "../../../components/shared/version";
 import { type Inventory } from "../../../hosts/inventory";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type Failover, type FleetPlan } from "../../../hosts/plan/types";
 import { withdrawnProblems } from "./code";
-import { type RepairStatus } from "./lastPass";
-import { type HostObserved, hostObserved } from "./observed";
-import { type RefusedHost } from "./refused";
-import { type HostRelease, hostRelease, type Rollout } from "./rollout";
 import {
-  type FleetRound,
-  type HostRound,
-  hostRound,
-  type JudgeOptions,
-  judgeRound,
-  standbyRound,
-} from "./round";
-import { sinceStart, type SinceStart } from "./sinceStart";
+  type FleetView,
+  type HostStatus,
+  probedStatus,
+  selfManagedStatus,
+  withCause,
+} from "./hostStatus";
+import { type RepairStatus } from "./lastPass";
+import { type RefusedHost } from "./refused";
+import { type Rollout } from "./rollout";
+import { type FleetRound, type JudgeOptions, judgeRound } from "./round";
 import { type StandbyStatus } from "./standbyLine";
-
-export interface HostStatus extends NodeStatus, HostRound, HostRelease, HostObserved, SinceStart {
-  readonly host: string;
-  readonly provider: string;
-  /** The code of the condition behind its state; left out if it is healthy. */
-  readonly code?: string;
-  /** The price in the inventory, or null if it is unknown. */
-  readonly price?: Price | null;
-  /** The last error in its daemon's log. Left out if it is healthy, or none is known. */
-  readonly lastError?: string;
-  /** Since when it has this state (ISO 8601); null if unknown. */
-  readonly since: string | null;
-  readonly voter: boolean;
-  /** Where the daemon actually can be reached; null if unknown. */
-  readonly listens: Bound | null;
-  /** How it reaches the voters and relays; null without path forwarders. */
-  readonly paths: PathsStatus | null;
-  /** Left out unless it could be probed, and a version has recorded itself there. */
-  readonly writtenBy?: WrittenBy;
-  /** Left out unless `fleet drain` keeps work away from it. */
-  readonly drain?: DrainFact;
-  /** Left out unless its entry names an NVIDIA GPU, and it could be probed. */
-  readonly gpu?: GpuStatus;
-  /** Left out unless its daemon answers. */
-  readonly work?: WorkStatus;
-  /** Left out unless it could not be probed, and its peers still count its daemon as alive. */
-  readonly inMesh?: true;
-  /** Left out unless it has `p2p_managed: false`; its state is then what its peers see. */
-  readonly selfManaged?: true;
-}
 
 export interface LeaderStatus extends Leadership {
   /** Warns of former leaders that would lead again, of nodes that still follow one, and of a failover. */
@@ -215,12 +157,6 @@ export function judgeFleet(
   };
 }
 
-function withCause(host: HostStatus, probe: ProbeResult | undefined): HostStatus {
-  if (host.state === "HEALTHY") return host;
-  const lastError = probe && "facts" in probe ? probe.facts?.lastError : null;
-  return { ...host, code: STATES[host.state].code, ...(lastError && { lastError }) };
-}
-
 /** A leading Mac whose sudo needs a password tells of its own loss, even if no standby has reported that. */
 function lossOfMac(
   leader: string | null,
@@ -232,105 +168,6 @@ function lossOfMac(
   const text = describeLoss(new Map([[leader, probe.facts ?? undefined]]), leader);
   const isKnown = problems.some(({ kind }) => kind === "data-lost");
   return text === undefined || isKnown ? [] : [{ kind: "data-lost", host: null, text }];
-}
-
-/** Holds what the probes of all hosts show together, on which the status of each host depends. */
-interface FleetView {
-  readonly voters: FleetPlan["voters"];
-  readonly seen: ReadonlyMap<string, Facts | undefined>;
-  readonly isolated: ReturnType<typeof isolatedNodes>;
-  readonly shared: ReturnType<typeof sharedCheckouts>;
-  readonly limits: ReturnType<typeof leaderLimits>;
-}
-
-function probedStatus(
-  host: DeployHostPlan,
-  probe: ProbeResult,
-  { voters, seen, isolated, shared, limits }: FleetView,
-): HostStatus {
-  const { name, provider, voter, port } = host;
-  const facts = "facts" in probe ? probe.facts : null;
-  const listens = facts ? boundOf(facts, port) : null;
-  const electorate = { self: name, voters: voters.effective, quorum: voters.quorum };
-  const paths = pathsOf(facts ?? undefined, electorate);
-  const work = judgeWork(facts, limits);
-  const state = stateOf(name, probe, work, port);
-  const fault = isolated.has(name) ? ALONE : facts && lacksStartFiles(facts) ? FRAGILE : null;
-  const shown = fault && state.state === "HEALTHY" ? withRemarks(fault, facts) : state;
-  const started = shown.state === "HEALTHY" ? facts?.service?.startedAt : undefined;
-  const since = started ? new Date(started * 1000).toISOString() : null;
-  const gpu = gpuStatus(facts?.gpu);
-  const warnings = [
-    ...(gpu?.problem ? [`GPU: ${gpu.problem}`] : []),
-    ...warningsOf(host, facts, shared),
-  ];
-  const drain = facts?.drain;
-  const own = shown === state ? "" : state.detail;
-  const remarks = [shown.detail, own, drain ? describeDrain(drain) : "", ...warnings];
-  const detail = remarks.filter((text) => text !== "").join("; ");
-  const status = { host: name, provider, voter, since, listens, paths, state: shown.state };
-  return {
-    ...status,
-    detail,
-    ...(facts?.writtenBy ? { writtenBy: facts.writtenBy } : {}),
-    ...(drain ? { drain } : {}),
-    ...(gpu ? { gpu } : {}),
-    ...(work ? { work } : {}),
-    ...(facts ? { ...hostRelease(facts), ...hostRound(facts), ...sinceStart(facts) } : {}),
-    // The move restarts it, which nothing else may do.
-    ...(host.coordinator && awaitsLead(name, facts ?? undefined) && { staleKeys: undefined }),
-    ...(facts && hostObserved(facts)),
-    ...(!facts && isSeenAlive(name, seen) ? { inMesh: true as const } : {}),
-  };
-}
-
-function warningsOf(
-  host: DeployHostPlan,
-  facts: Facts | null | undefined,
-  shared: FleetView["shared"],
-): string[] {
-  const tooNew = whyTooNew("it", facts?.writtenBy);
-  const first = [
-    ...(tooNew === undefined ? [] : [tooNew]),
-    ...shared.filter((names) => names.includes(host.name)).map(sharedCheckoutText),
-  ];
-  // With a hung mount, the probe's reason names it, and the facts for the other warnings are missing.
-  if (!facts || findStorageProblem(facts, "hung")) return first;
-  return [
-    ...first,
-    ...(facts.storage ?? []).map(describeStorage),
-    ...(facts.lacksDataGuard ? [`${NO_DATA_GUARD}: run up`] : []),
-    ...(host.forwarded ? [describeOpenPorts(facts) ?? []].flat() : []),
-    ...startWarnings(facts),
-    ...diskWarnings(facts),
-    ...textsOf(torchWarnings(facts)),
-    ...textsOf(volumeWarnings(facts)),
-    ...uncheckedTorch(facts),
-    ...cpuQuotaWarnings(facts),
-  ];
-}
-
-function selfManagedStatus(
-  { name, provider, voter }: DeployHostPlan,
-  seen: ReadonlyMap<string, Facts | undefined>,
-  probe: ProbeResult | undefined,
-): HostStatus {
-  // A Mac whose sudo needs a password still shows its commit, its disks and the observer's records.
-  const facts = probe?.class === "degraded" ? probe.facts : null;
-  const storage = facts?.storage ?? [];
-  const commit = facts?.release.current ? runningCommit(facts) : null;
-  const { state, detail } = statusOf(sightingOf(name, seen));
-  const status = { host: name, provider, voter, since: null, listens: null, paths: null };
-  return {
-    ...status,
-    state,
-    detail: [detail, ...storage.map(describeStorage)].join("; "),
-    ...(storage.length > 0 && { storage }),
-    ...(commit !== null && { commit }),
-    ...(facts && hostObserved(facts)),
-    ...standbyRound(findCopy(name, seen)),
-    selfManaged: true,
-  };
 }
 
 function leaderStatus(
@@ -348,7 +185,3 @@ function leaderStatus(
     ...(failover && { failover }),
   };
 }
-
-const ALONE: NodeStatus = { state: "ISOLATED", detail: ISOLATED };
-/** A host that may not start again has this state. `startWarnings` gives the detail. */
-const FRAGILE: NodeStatus = { state: "DEGRADED", detail: "" };

@@ -11,7 +11,7 @@ import { startWarnings } from "../../../components/host/notes/start";
 import { type ProbeResult } from "../../../components/host/probe/types";
 import { lockedFacts } from "../../../components/host/sudoPassword";
 import { differsFromVoters, type FleetCode } from "./code";
-import { type HostStatus } from "./fleetStatus";
+import { type HostStatus } from "./hostStatus";
 
 /** A switch with less time left is about to expire. */
 const EXPIRY_WARNING_SECONDS = 3600;

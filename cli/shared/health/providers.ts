@@ -1,7 +1,7 @@
 /** Sums up the fleet by provider: the number of healthy nodes, and the problems of the others. Pure. */
 
 import { groupBy } from "../../../components/shared/groupBy";
-import { type HostStatus } from "./fleetStatus";
+import { type HostStatus } from "./hostStatus";
 import { type RefusedHost } from "./refused";
 
 /** Hosts of one provider with the same problem. */

@@ -9,7 +9,7 @@ import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod";
 import { atomicWrite } from "../../../components/shared/atomicWrite";
-import { type HostStatus } from "./fleetStatus";
+import { type HostStatus } from "./hostStatus";
 
 const memory = z.record(z.string(), z.object({ state: z.string(), since: z.string() }));
 

@@ -20,8 +20,9 @@ import { alike } from "./alike";
 import { certificateFault } from "./certificates";
 import { type Topic } from "./concern";
 import { type FleetObservation } from "./explain";
-import { type HostsStatus, type HostStatus } from "./fleetStatus";
+import { type HostsStatus } from "./fleetStatus";
 import { hasOwnDaemon, lastFailureOn } from "./hostNeeds";
+import { type HostStatus } from "./hostStatus";
 import { describeStale } from "./sinceStart";
 
 export interface FleetTrouble {

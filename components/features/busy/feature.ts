@@ -13,17 +13,13 @@ import { isGone } from "../../../hosts/plan/action";
 import { matchesLimit } from "../../fleet/common/limit";
 import { type Notice } from "../../fleet/conditions/notice";
 import { HOST_ROLLED_BACK, NO_CANARY } from "../../fleet/conditions/rolloutHolds";
-import { noteOwnWork } from "../../fleet/resources/stackRun";
-import { failureOf } from "../../fleet/run/commandResult";
 import { isPlanned } from "../../fleet/run/forecast";
 import { keepsRelease } from "../../fleet/run/holdRelease";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isDeployed } from "../../fleet/run/runDeploy";
 import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
 import { isUnattended } from "../../fleet/settings/unattended";
-import { packAgent } from "../../host/agent";
 import { awaitsRun, isStillPending } from "../../host/facts/pending";
-import { stageScript } from "../../host/remoteText";
 import { whyDowngrade } from "../../shared/version";
 import { releaseChecksFeature } from "../releaseChecks/feature";
 import { armRequest } from "./arming";
@@ -39,10 +35,9 @@ import {
   workerAfter,
 } from "./decision";
 import { busyNotices, isOverdue } from "./notices";
-import { awaitRun, type PendingRequest } from "./request";
+import { awaitRun } from "./request";
+import { Requests } from "./resources";
 import { mayCarryAlone, whyDistrusted } from "./trust";
-
-const STAGE_MILLISECONDS = 60_000;
 
 /** The feature also runs with `p2p:busyWorkers: defer`, to cancel the switches and drains of earlier runs. */
 export const busyFeature: Feature = (start, checks = []) =>
@@ -54,16 +49,15 @@ class BusyRun implements FeatureRun {
   private tasks: readonly Task[] = [];
   /** Says what each host waits for after the run. */
   private readonly awaited = new Map<string, Awaited>();
-  /** This run has copied its agent to these hosts. */
-  private readonly withAgent = new Set<string>();
-  private readonly failures = new Map<string, string>();
+  private readonly requests: Requests;
   private finalNotices: Notice[] = [];
 
   constructor(
     private readonly start: RunStart,
     private readonly checks: readonly FeatureRun[],
   ) {
-    const { config, plan } = start;
+    const { config, connector, plan } = start;
+    this.requests = new Requests(connector);
     this.rules = {
       isOn: config.busyWorkers === "drain" && plan.coordinator !== null,
       isPass: isUnattended(),
@@ -78,7 +72,7 @@ class BusyRun implements FeatureRun {
     await Promise.all(
       this.tasks.map(async (task) => {
         const action = this.includes(task) && beforeRollout(task, this.rules);
-        if (action) await this.send(task, { action });
+        if (action) await this.requests.send(task, { action });
       }),
     );
     return tasks.map((task) =>
@@ -105,7 +99,7 @@ class BusyRun implements FeatureRun {
         )
           return;
         // A request that failed before the rollout is settled below, unless a restart has replaced the pending switch.
-        const hasFailedRequest = this.failures.delete(task.name);
+        const hasFailedRequest = this.requests.failures.delete(task.name);
         const isDone = isActivated(result) || isPlanned(result);
         // A restart on withdrawn code has ended the host's drain, which it still needs.
         const staysWithdrawn =
@@ -128,7 +122,7 @@ class BusyRun implements FeatureRun {
       (task) =>
         this.hasDrained(task, results.get(task.name)) && !isActivated(results.get(task.name)),
     );
-    await Promise.all(drained.map((task) => this.send(task, { action: "release" })));
+    await Promise.all(drained.map((task) => this.requests.send(task, { action: "release" })));
   }
 
   /** Returns whether this run has drained the host. An agent that defers its restart does that too. */
@@ -144,7 +138,7 @@ class BusyRun implements FeatureRun {
     const isAskedAgain =
       task.activate.decision.kind === "in-order" && !end.codeVerdicts?.rejection();
     if (deploy && isAskedAgain && task.isVoter && history?.runsWithdrawnCode(task.name))
-      await this.send(task, { action: "record", deploy });
+      await this.requests.send(task, { action: "record", deploy });
   }
 
   /**
@@ -205,15 +199,16 @@ class BusyRun implements FeatureRun {
           };
     const keepsEarlierSwitch = awaited === "earlier switch";
     // This run's drain ends, and the switch stays. From then on, that switch decides whether the host is drained.
-    if (keepsEarlierSwitch && before === "hold") await this.send(task, { action: "release" });
-    if (keepsEarlierSwitch || (request && (await this.send(task, request))))
+    if (keepsEarlierSwitch && before === "hold")
+      await this.requests.send(task, { action: "release" });
+    if (keepsEarlierSwitch || (request && (await this.requests.send(task, request))))
       return void this.awaited.set(name, awaited);
     const hasUntouchedSwitch = before === undefined && isStillPending(facts?.pendingSwitch);
     // A pass keeps the record of a switch that has ended, or the next pass would arm it again.
     const action =
       isUntouchedByPass(task, this.rules) && !hasUntouchedSwitch ? "release" : "cancel";
     if (hasFailedRequest || request || this.hasDrained(task, result) || hasUntouchedSwitch)
-      await this.send(task, { action });
+      await this.requests.send(task, { action });
     this.awaited.set(name, "nothing");
   }
 
@@ -226,43 +221,12 @@ class BusyRun implements FeatureRun {
     return matchesLimit(name, this.start.config.limit) && !this.start.partial.leavesOut(name);
   }
 
-  /** Sends a request, and returns whether it was carried out. A preview assumes that it would be. */
-  private async send(task: Task, request: PendingRequest): Promise<boolean> {
-    const [arms, wasPending] = [
-      request.action === "arm",
-      isStillPending(task.facts?.pendingSwitch),
-    ];
-    if (wasPending) noteOwnWork();
-    const failure = pulumi.runtime.isDryRun() ? undefined : await this.deliver(task, request);
-    const what = arms ? "armed" : request.action === "cancel" ? "cancelled" : "checked";
-    if (failure !== undefined && (arms || wasPending) && !this.failures.has(task.name))
-      this.failures.set(task.name, `its switch could not be ${what}: ${failure}`);
-    return failure === undefined;
-  }
-
-  /** Returns the reason if the request has failed. */
-  private async deliver(task: Task, request: PendingRequest): Promise<string | undefined> {
-    const { name, connection, facts } = task;
-    const { connector } = this.start;
-    if (facts?.installedAgent !== packAgent().digest && !this.withAgent.has(name)) {
-      const script = { ...stageScript(), deadline: STAGE_MILLISECONDS };
-      const failure = await connector.stage(connection, script);
-      if (failure !== undefined) return failure;
-      this.withAgent.add(name);
-    }
-    const stdin = JSON.stringify({ node: name, ...request });
-    const result = await connector.runPhase(connection, "pending", stdin);
-    // A worker may switch between the probe and this request. Cancelling then succeeds, but has come too late.
-    const release =
-      result.kind === "verdict" && request.action === "cancel" && result.verdict.release;
-    const hasSwitched = release && ![facts?.release.good, facts?.release.current].includes(release);
-    return failureOf(result) ?? (hasSwitched ? "it has switched during this run" : undefined);
-  }
-
   private noticesAfter(end: RunEnd, distrust: string | undefined): Notice[] {
     const { config } = this.start;
     const awaiting = (what: Awaited): Task[] =>
-      this.tasks.filter(({ name }) => this.awaited.get(name) === what && !this.failures.has(name));
+      this.tasks.filter(
+        ({ name }) => this.awaited.get(name) === what && !this.requests.failures.has(name),
+      );
     const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
     const keepingSwitch = awaiting("earlier switch");
     const earlierSwitches = keepingSwitch.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
@@ -307,7 +271,7 @@ class BusyRun implements FeatureRun {
         this.tasks.filter(({ name, facts }) => deferred.includes(name) && isOverdue(facts)),
       ),
       distrust,
-      failures: this.failures,
+      failures: this.requests.failures,
     };
     // The command that waits leaves out hosts that switch by themselves, but not those that still lack a canary.
     const behind = [...end.results].flatMap(([name, { activateDecision: decision }]) =>

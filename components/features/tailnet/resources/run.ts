@@ -10,7 +10,7 @@ import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { type Notice } from "../../../fleet/conditions/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
-import { NO_TAILNET_STATE, type TailnetState } from "../../../fleet/state/tailnet";
+import { NO_TAILNET_STATE } from "../../../fleet/state/tailnet";
 import { type Facts } from "../../../host/facts";
 import { type JoinSpec } from "../../../host/join";
 import { type Machine } from "../../../host/machine";
@@ -37,6 +37,7 @@ import { type ApiResult, apiResultOf, type TailnetSurvey, surveyTailnet } from "
 import { KeyRevocation } from "./keyRevocation";
 import { wantedKeys } from "./keys";
 import { guardEntries, withOwnSettings } from "./otherStacks";
+import { type TailnetOutputs, tailnetOutputs } from "./outputs";
 import { type Registered, registerTailnet } from "./register";
 import {
   beginRetagging,
@@ -49,13 +50,6 @@ import { reviewChanges } from "./review";
 import { checkMissingCredentials, tailnetApi } from "./settings";
 import { uninstallNotices } from "./uninstall";
 import { announceUnread } from "./warnings";
-
-/** Outputs besides those of the hosts. */
-export interface TailnetOutputs {
-  readonly tailnet: TailnetState;
-  /** The newest key of each class, for start scripts. It is a secret. */
-  readonly startKeys: pulumi.Output<Record<string, string>>;
-}
 
 export class TailnetRun {
   private registered: Registered | undefined;
@@ -289,33 +283,7 @@ export class TailnetRun {
     return why === undefined ? task : waitingFor(task, why);
   }
 
-  async outputs(): Promise<TailnetOutputs> {
-    const { previous } = this.context;
-    const isPreview = pulumi.runtime.isDryRun();
-    const registeredKeys = (await this.registered?.keys.registeredClassKeys()) ?? [];
-    const newest = registeredKeys.filter(
-      ({ key, expires }) => key.isNewest && (isPreview || expires),
-    );
-    const keys = newest.map(({ key, resource }) => [key.class, resource.key] as const);
-    const classKeys = [
-      ...registeredKeys.map(({ key, expires, id }) => ({
-        class: key.class,
-        generation: key.generation,
-        id,
-        expires,
-      })),
-      ...this.revocation.unrevoked,
-    ];
-    const state = this.decision && "memory" in this.decision ? this.decision.memory : null;
-    return {
-      tailnet: {
-        joinKeys: this.registered?.keys.hosts() ?? [],
-        classKeys,
-        ...(classKeys.length > 0 && { startGeneration: this.revocation.generation }),
-        policy: state ?? previous.policy,
-        dns: this.registered?.dns?.memory ?? null,
-      },
-      startKeys: pulumi.secret(pulumi.all(Object.fromEntries(keys))),
-    };
+  outputs(): Promise<TailnetOutputs> {
+    return tailnetOutputs(this.context.previous, this.registered, this.revocation, this.decision);
   }
 }

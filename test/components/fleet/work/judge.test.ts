@@ -1,4 +1,4 @@
-import { type HostStatus } from "../../../../cli/shared/health/fleetStatus";
+import { type HostStatus } from "../../../../cli/shared/health/hostStatus";
 import { workLines } from "../../../../cli/status/work";
 import { judgeWork, leaderLimits } from "../../../../components/fleet/work/judge";
 import { describeWork, workRemark } from "../../../../components/fleet/work/text";
