@@ -246,11 +246,12 @@ class BusyRun implements FeatureRun {
     // A retired host is revoked without its uninstall, and that notice has its step.
     const isRevoked = (name: string): boolean =>
       config.paths !== null && isGone(this.start.plan.hosts.get(name));
-    const waiting = canWait
-      ? deferred
-          .filter((name) => !isSettled(name) && !isRolledBack(name) && !isRevoked(name))
-          .sort()
-      : [];
+    const awaitable = (names: readonly string[]): string[] =>
+      canWait ? names.filter((name) => !isRolledBack(name) && !isRevoked(name)).sort() : [];
+    const waiting = awaitable(deferred.filter((name) => !isSettled(name)));
+    const behind = [...end.results].flatMap(([name, { activateDecision: decision }]) =>
+      decision.kind === "waiting" && decision.code === NO_CANARY.code ? name : [],
+    );
     const hosts = {
       pending,
       carrying: armed.filter(isHeld),
@@ -267,6 +268,11 @@ class BusyRun implements FeatureRun {
         awaiting("nothing").filter(({ facts }) => isStillPending(facts?.pendingSwitch)),
       ),
       waiting,
+      // A worker with a switch to other code gets no turn while it trains, so it is not among the deferred ones.
+      lastCanaries:
+        waiting.length + pending.length > 0
+          ? []
+          : awaitable(namesOf(earlierSwitches).filter((name) => behind.includes(name))),
       overdue: namesOf(
         this.tasks.filter(({ name, facts }) => deferred.includes(name) && isOverdue(facts)),
       ),
@@ -274,9 +280,6 @@ class BusyRun implements FeatureRun {
       failures: this.requests.failures,
     };
     // The command that waits leaves out hosts that switch by themselves, but not those that still lack a canary.
-    const behind = [...end.results].flatMap(([name, { activateDecision: decision }]) =>
-      decision.kind === "waiting" && decision.code === NO_CANARY.code ? name : [],
-    );
     const limit = pending.length > 0 ? [...new Set([...waiting, ...behind])].sort() : config.limit;
     return busyNotices(hosts, pulumi.getStack(), limit);
   }

@@ -37,6 +37,8 @@ export interface BusyHosts {
   readonly cancelled: readonly string[];
   /** These hosts wait for a job, and need another run. */
   readonly waiting: readonly string[];
+  /** These hosts have a switch to other code, but only they can try the new code, for which other hosts wait. */
+  readonly lastCanaries: readonly string[];
   /** These hosts wait for a job that is older than `PENDING_HOURS`. */
   readonly overdue: readonly string[];
   /** Says why no host may take this release by itself. */
@@ -64,6 +66,11 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
           },
         ];
   const command = commandLine({ stack, limit }, "up", flagOf(WAIT_FOR_JOBS));
+  const withWait = (names: readonly string[], text: string): Notice[] =>
+    about(names, text).map((one) => ({
+      ...withAdvice(one, `; to wait for its job: ${command}`, waitStep(names, limit)),
+      needsPin: true as const,
+    }));
   const because = hosts.distrust === undefined ? "" : `, because ${hosts.distrust}`;
   return [
     ...[...hosts.failures].map(([host, why]) => notice(SWITCH_UNSETTLED, `${host}: ${why}`)),
@@ -89,10 +96,8 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
       hosts.needRun,
       `claims nothing new until a run gives it the fleet's release, for at most ${PENDING_HOURS} hours`,
     ),
-    ...about(hosts.waiting, `will not switch by itself${because}`).map((one) => ({
-      ...withAdvice(one, `; to wait for its job: ${command}`, waitStep(hosts.waiting, limit)),
-      needsPin: true as const,
-    })),
+    ...withWait(hosts.waiting, `will not switch by itself${because}`),
+    ...withWait(hosts.lastCanaries, "can try the new code only in a run"),
     // This has no exact age, so that the next run has the same outputs.
     ...about(hosts.overdue, `its job has run for more than ${PENDING_HOURS} hours`).map((one) =>
       withAdvice(one, "; fleet why shows whether it still uses the GPU", overdueStep(hosts, stack)),

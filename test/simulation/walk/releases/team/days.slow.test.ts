@@ -104,3 +104,8 @@ it.each([
     "w1 finishes; deploy good; w1 never starts; w3 finishes; up on w2; roll back; w3 rests; up; w3 loses SSH; roll back; w2 finishes; deploy idle",
   ],
 ])("%s", async (_, sequence) => void (await expectSoundSequence(sequence)));
+
+it("names the wait for a canary although all workers keep an earlier switch", async () => {
+  const lastJobs = await expectSoundSequence("w2 rests; deploy good; w2 is terminated; merge good");
+  expect(lastJobs).toMatchObject({ w1: 2, w3: 2 });
+});
