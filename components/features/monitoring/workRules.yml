@@ -149,8 +149,9 @@ groups:
         # The host counts a source only after three intervals, and at least ten minutes.
         # It does not begin without a leader: the failure lasts until the next try, and so outlasts the inhibition.
         # An alert that has fired lately is exempt, as with QueueUnreadable.
+        # On a full disk, the copier cannot write its status and seems to have stopped. StorageFails names that cause.
         expr: >-
-          p2p_copier_running == 0
+          (p2p_copier_running == 0 unless on (node) max_over_time(p2p_disk_problem[5m]) == 1)
           or (p2p_copy_failing_sources > 0 unless on () @LEADERLESS@)
           or (p2p_copy_failing_sources > 0 and on (node, rule) last_over_time(ALERTS{alertname="CopyFails", alertstate="firing"}[1h]))
         for: 3m

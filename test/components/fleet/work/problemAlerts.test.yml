@@ -251,6 +251,9 @@ tests:
           values: 1x5,
         }
       - { series: 'p2p_copier_running{node="v2"}', values: 0x5 1x5 }
+      # This copier cannot write its status.
+      - { series: 'p2p_copier_running{node="v4"}', values: 0x5 1x5 }
+      - { series: 'p2p_disk_problem{node="v4",cause="full",path="/"}', values: 1x2 }
       - { series: 'p2p_copy_failing_sources{node="v3",rule="models"}', values: 0x10 }
       - { series: 'p2p_copy_behind_files{node="v3",rule="models"}', values: 9x10 }
     alert_rule_test:
