@@ -145,3 +145,9 @@ it("shows the inputs of other resources without their secrets", () => {
   ]);
   expect(JSON.stringify(entries)).not.toContain("planted");
 });
+
+it("does not take the state of the SSH host keys for a secret", () => {
+  const drift = { what: "ssh host keys", is: "not kept", want: "kept in /workspace" };
+  expect(driftChange(drift).text).toBe("not kept → kept in /workspace");
+  expect(driftChange({ ...drift, what: "cluster token" }).text).toBe("(hidden) → (hidden)");
+});
