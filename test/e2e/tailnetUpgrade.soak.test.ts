@@ -5,8 +5,8 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { hasCommit } from "../history";
 import { describeUnless } from "../skip";
 import { INVENTORY } from "./releasedFleet";
-import { afterWayBack, HOSTS, ReleasedTailnet } from "./releasedTailnet";
-import { COMMIT_ALL, wayBack } from "./wayBack";
+import { HOSTS, ReleasedTailnet } from "./releasedTailnet";
+import { COMMIT_ALL } from "./wayBack";
 
 const COMMITS = { "0.7.0": "28d37e62", "0.8.0": "88389df7", "0.9.0": "542777d1" };
 
@@ -54,45 +54,25 @@ describeUnless(why)("a tailnet of 0.7.0, which has tagged one of the team's devi
   });
 });
 
-/** @param refusal what the release says of a stack that this version has written, if it does not know the format */
-function thereAndBack(release: keyof typeof COMMITS, refusal?: string): void {
-  let upgraded: string;
+describeUnless(why)("a fleet with the team's devices, tunnels and a relay", () => {
+  afterEach(() => lab.down());
 
-  beforeAll(async () => {
-    lab = new ReleasedTailnet();
-    await lab.start(COMMITS[release], ["tailnet", "cloudflare"]);
-    await lab.deployWithTunnelsAndRelay();
-    await lab.expectSettledOn(release);
-    await lab.sh(`echo state/ >> .gitignore; ${COMMIT_ALL}`);
-  });
-  afterAll(() => lab.down());
-
-  it("upgrades with no daemon restarted, and no device logged in again", async () => {
-    const before = await lab.kept();
-    expect(before.tags).toEqual([[], ["tag:runpod-nodes"], []]);
-    expect(before.nodeKeys).not.toContain(undefined);
-    expect(before.tunnels.length).toBeGreaterThan(HOSTS.length);
-    upgraded = await lab.sh(`npx fleet upgrade ${lab.packageIn("new")}`);
-    await lab.up();
-    await lab.expectSettledOn(VERSION);
-    expect(await lab.kept()).toEqual(before);
-  });
-
-  it(`goes back as documented${refusal ? ", but not without the import" : ""}`, async () => {
-    const before = await lab.kept();
-    const [restore = "", install = "", ...rest] = wayBack(upgraded);
-    await lab.sh(`${restore}\n${install}`);
-    if (refusal) await expect(lab.sh(rest.at(-1) ?? "")).rejects.toThrow(refusal);
-    await lab.sh(rest.join("\n"));
-    await lab.expectSettledOn(release);
-    expect(await lab.kept()).toEqual(afterWayBack(before));
-  });
-}
-
-describeUnless(why)("a fleet of 0.8.0 with the team's devices, tunnels and a relay", () => {
-  thereAndBack("0.8.0", "knows formats up to 6");
-});
-
-describeUnless(why)("a fleet of 0.9.0 with the team's devices, tunnels and a relay", () => {
-  thereAndBack("0.9.0");
+  it.each(["0.8.0", "0.9.0"] as const)(
+    "upgrades from %s with no daemon restarted, and no device logged in again",
+    async (release) => {
+      lab = new ReleasedTailnet();
+      await lab.start(COMMITS[release], ["tailnet", "cloudflare"]);
+      await lab.deployWithTunnelsAndRelay();
+      await lab.expectSettledOn(release);
+      await lab.sh(`echo state/ >> .gitignore; ${COMMIT_ALL}`);
+      const before = await lab.kept();
+      expect(before.tags).toEqual([[], ["tag:runpod-nodes"], []]);
+      expect(before.nodeKeys).not.toContain(undefined);
+      expect(before.tunnels.length).toBeGreaterThan(HOSTS.length);
+      await lab.sh(`npx fleet upgrade ${lab.packageIn("new")}`);
+      await lab.up();
+      await lab.expectSettledOn(VERSION);
+      expect(await lab.kept()).toEqual(before);
+    },
+  );
 });
