@@ -61,7 +61,7 @@ describe("the README", () => {
     const speed = readme.split("\n## Speed\n")[1]?.split("\n## ")[0] ?? "";
     const figures = speed.match(/\d+(\.\d s| MB)/g) ?? [];
     const measured = read("docs/reference/performance.md");
-    expect(figures).toHaveLength(8);
+    expect(figures).toHaveLength(6);
     expect(speed).toContain(`Version ${/p2p-fleet ([\d.]+) on/.exec(measured)?.[1]} `);
     expect(figures.filter((figure) => !measured.includes(` ${figure} |`))).toEqual([]);
   });
