@@ -45,6 +45,7 @@ const NOT_RUN: Readonly<Record<string, string>> = {
       (text) => [text, "needs a second backend: test/e2e/installed.soak.test.ts"],
     ),
   ),
+  install: "downloads plugins, which tests may not",
   "up --plan FILE": "needs a saved plan: test/e2e/pulumiOptions.soak.test.ts",
   "stack import --stack prod --file SAVED": "needs a saved state: test/e2e/wayBack.test.ts",
   "stack rm --force": "would remove the stack that the other commands need",

@@ -111,7 +111,8 @@ onLab("a forwarder", () => {
 
   it("works with a full disk, and writes again once there is space", async () => {
     await fleet.on("h1", `mount -t tmpfs -o size=256k tmpfs ${STATE}`);
-    await fleet.on("h1", `sh -c 'head -c 262144 /dev/zero > ${STATE}/full'`);
+    // The forwarder may have taken some of the room already.
+    await fleet.on("h1", `! cat /dev/zero > ${STATE}/full`);
     try {
       await kill("h1");
       await until("it serves", () => serves("h1"));
