@@ -1,7 +1,7 @@
 /** Says what a rollback does with the hosts that it does not restart, and with their pending switches. Pure. */
 
 import { PENDING_HOURS } from "../../components/features/busy/request";
-import { isStillPending, targetOf } from "../../components/host/facts/pending";
+import { awaitsRun, isStillPending, targetOf } from "../../components/host/facts/pending";
 import { hostList } from "../../components/shared/hostList";
 import { type HostSelection, type Reached } from "../shared/restarts/hostSelection";
 import { type HostResult } from "../shared/restarts/results";
@@ -18,7 +18,9 @@ export function rowOf(state: HostState, plan: RollbackPlan): HostResult | undefi
   if (step.kind === "run") return { host, outcome: "planned", detail: describeRun(state, plan) };
   if (state.losesSwitch)
     return { host, outcome: "planned", detail: `only cancels ${switchOf(state)}${worksOn(step)}` };
-  const isKept = step.kind === "stay" && state.awaitsTarget;
+  const { pendingSwitch } = state.facts;
+  const hasSwitch = isStillPending(pendingSwitch) && !awaitsRun(pendingSwitch);
+  const isKept = step.kind === "stay" ? state.awaitsTarget : step.kind === "leave" && hasSwitch;
   const detail = step.why + (isKept ? `; it keeps ${switchOf(state)}` : worksOn(step));
   if (step.kind === "refuse") return { host, outcome: "failed", detail, cause: "no-way-back" };
   return { host, outcome: "unchanged", detail };

@@ -14,6 +14,7 @@ it.each([
   "w1 trains; good commit and up; pin 1; up killed after 1; w1 returns",
   "w1 trains; good commit and up killed after 2; up; toggle busyWorkers; up; w1 returns",
   "w1 trains; good commit and up; w1 loses SSH; lose the leader; up; w1 returns",
+  "w3 evaluates; good commit and up; good commit and up on w1; roll back",
 ])("finds no fault in: %s", expectSoundSequence);
 
 describe("a fleet with a training on w1 and an evaluation on w2", () => {
