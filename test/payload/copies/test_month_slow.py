@@ -288,7 +288,9 @@ class Month(unittest.TestCase):
         self.assertLess(node.percent(), max(85, percent) + SMALL_FILES)
         for gone in before - after:
             had, is_training = self.last_had[gone], gone.path.startswith("data/training/")
-            newer = [one for one in after if one.path == gone.path and self.last_had[one] >= had]
+            # A leader that had no room for a later version may still have led with an earlier one.
+            later = [one for one in after if self.last_had[one] >= had or one.number > gone.number]
+            newer = [one for one in later if one.path == gone.path]
             has_copy = any(2 * one.amount >= gone.amount for one in newer)
             is_over = self.now - had > KEPT_DAYS * DAY and (is_training or self.accepted_at > had)
             # Games give way to other files, as long as the leader has at least as many.
