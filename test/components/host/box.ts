@@ -29,9 +29,10 @@ export class Box {
   /** @param mounts place in the box → folder of this machine, read-only */
   static async create(mounts: Readonly<Record<string, string>> = {}): Promise<Box> {
     const dir = mkdtempSync(join(tmpdir(), "p2p-box-"));
+    // The size is only a limit. By default it is half of the memory, in which the agent may find no room for torch.
     const script = `
 set -e
-mount -t tmpfs none "$0"; mkdir "$0/up" "$0/work" "$0/root"
+mount -t tmpfs -o size=64g none "$0"; mkdir "$0/up" "$0/work" "$0/root"
 mount -t overlay overlay -o "lowerdir=/,upperdir=$0/up,workdir=$0/work" "$0/root"
 cd "$0/root"
 mount -t proc proc proc; mount -t tmpfs none tmp; mount -t tmpfs none run; mount --rbind /dev dev

@@ -428,7 +428,7 @@ class SystemdUnit(unittest.TestCase):
 
     def setUp(self):
         self.places = [ROOT + "/units/etc", ROOT + "/units/run"]
-        self.commands, self.shown = [], {"LoadState": "loaded", "UnitFileState": "enabled", "NeedDaemonReload": "no"}
+        self.commands, self.shown = [], {"LoadState": "loaded", "UnitFileState": "enabled", "NeedDaemonReload": "no", "ActiveState": "inactive", "SubState": "dead", "Result": "success", "MainPID": "0", "NRestarts": "0"}
         self.before, read = b"[Service]\n", files.read
         for change in (
             unittest.mock.patch.object(service_systemd, "PLACES", self.places),

@@ -19,6 +19,15 @@ const FIELD = new RegExp(process.env["FIELD"] ?? "");
 const VARIANTS = 3;
 const GROUP_SIZE = 8;
 
+// A rollback waits for minutes if the worker claims to be switching. Here a pause only moves the clock.
+jest.mock("node:timers/promises", () => ({
+  ...jest.requireActual<object>("node:timers/promises"),
+  setTimeout(milliseconds: number) {
+    jest.setSystemTime(Date.now() + milliseconds);
+    return new Promise((resolve) => setImmediate(resolve));
+  },
+}));
+
 jest.setTimeout(3_600_000);
 beforeAll(() => {
   simulateDate();
