@@ -166,7 +166,8 @@ class StoreJob(Job):
         old_size = counted_size(target)
         size = super()._fetch(entry, target)
         if self._growth_left is not None:
-            self._growth_left = max(0, self._growth_left - (size - old_size))
+            # A file that has shrunk frees nothing, because its larger version may be kept.
+            self._growth_left = max(0, self._growth_left - max(0, size - old_size))
         return size
 
     def _limit_for(self, entry: Entry, target: str) -> Limit:

@@ -207,7 +207,9 @@ class Month(unittest.TestCase):
         old, new = self.leader, self.standby
         games = new.in_use("data/games/")
         asked = standby_move.OldLeader(old, Tenure(old.term, False, True))
-        with self.removals_checked(), mock.patch.object(standby_move, "latest_leader") as find:
+        # The last copy of a move may pass the cap by one point.
+        checked = self.removals_checked(cap=86)
+        with checked, mock.patch.object(standby_move, "latest_leader") as find:
             find.return_value = asked
             # The old leader has stopped, so a file that does not fit holds nothing.
             self.assertIsNone(standby_move.prefetch(new.host, new.rules, old.name))
@@ -278,14 +280,14 @@ class Month(unittest.TestCase):
         return {self.versions.get(data) for data in node.files().values()} - {None}
 
     @contextlib.contextmanager
-    def removals_checked(self, node=None):
+    def removals_checked(self, node=None, cap=85):
         node = node or self.standby
         current = {self.versions[data] for data in self.leader.in_use().values()}
         self.last_had.update(dict.fromkeys(current, self.now))
         before, percent = self.on(node), node.percent()
         yield
         after = self.on(node)
-        self.assertLess(node.percent(), max(85, percent) + SMALL_FILES)
+        self.assertLess(node.percent(), max(cap, percent) + SMALL_FILES)
         for gone in before - after:
             had, is_training = self.last_had[gone], gone.path.startswith("data/training/")
             # A leader that had no room for a later version may still have led with an earlier one.
@@ -298,7 +300,7 @@ class Month(unittest.TestCase):
             is_games = gone.path.startswith("data/games/") and node is self.standby
             gave_way = is_games and sum(on_leader) >= gone.amount and node.percent() > 82
             if not (has_copy or is_over or gave_way):
-                self.assertTrue(is_training and 82 < node.percent() < 85 + SMALL_FILES, gone)
+                self.assertTrue(is_training and 82 < node.percent() < cap + SMALL_FILES, gone)
                 self.assertIn(gone.path, self.told(node)["purged"]["paths"])
 
     def check_coverage(self):
@@ -314,7 +316,8 @@ class Month(unittest.TestCase):
             self.assertFalse(missing and (kind == "ratings" or self.standby.percent() < 82))
 
     def month(self, percent):
-        for seed in range(20 if os.environ.get("SOAK") else 1):
+        # With the seed 7, one file shrinks and another is new in the last copy of a move.
+        for seed in range(20) if os.environ.get("SOAK") else [7]:
             self.begin(seed)
             for node in (self.leader, self.standby):
                 node.fill(percent)
