@@ -194,7 +194,8 @@ describe("tunnels at Cloudflare", () => {
     delete stack.hosts["g1"];
     expect(await stack.mustUp()).toContain("but not stopped: g1;");
     expect((await stack.names()).tunnels).toEqual(full("h1", "h2", "p2p"));
-    stack.hosts["g1"] = {};
+    // Its certificate was revoked when it left.
+    stack.hosts["g1"] = { p2p_key_generation: 2 };
     await stack.mustUp();
     expect(await stack.names()).toEqual(STANDING);
     stack.config["p2p:state"] = "absent";
