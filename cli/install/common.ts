@@ -9,7 +9,7 @@ import { NOT_UNLOCKED, unlock } from "../shared/mac/unlock";
 import { type ForOptions } from "../shared/options/forOption";
 import { type InventoryOptions } from "../shared/remote/target";
 import { deploysIn } from "../shared/restarts/fleetDeploys";
-import { HostSelection, type Probes } from "../shared/restarts/hostSelection";
+import { type HostSelection, type Probes } from "../shared/restarts/hostSelection";
 import { INTERRUPTED } from "../shared/restarts/results";
 import { UsageError } from "../shared/terminal/usageError";
 

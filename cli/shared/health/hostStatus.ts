@@ -6,14 +6,17 @@ import { type Price } from "../../../components/features/monitoring/cost/cost";
 import { pathsOf, type PathsStatus } from "../../../components/features/paths/health";
 import { sightingOf, statusOf } from "../../../components/features/selfManaged/sighting";
 import { runningCommit } from "../../../components/fleet/deploys/hostRecord";
-import { sharedCheckouts, sharedCheckoutText } from "../../../components/fleet/membership/machines";
+import {
+  type sharedCheckouts,
+  sharedCheckoutText,
+} from "../../../components/fleet/membership/machines";
 import { type Bound, boundOf } from "../../../components/fleet/report/exposure";
-import { ISOLATED, isolatedNodes } from "../../../components/fleet/report/isolation";
+import { ISOLATED, type isolatedNodes } from "../../../components/fleet/report/isolation";
 import { type NodeStatus, stateOf, withRemarks } from "../../../components/fleet/report/state";
 import { STATES } from "../../../components/fleet/report/states";
 import { awaitsLead } from "../../../components/fleet/voters/leadership";
 import { isSeenAlive } from "../../../components/fleet/voters/quorum";
-import { judgeWork, leaderLimits } from "../../../components/fleet/work/judge";
+import { judgeWork, type leaderLimits } from "../../../components/fleet/work/judge";
 import { type WorkStatus } from "../../../components/fleet/work/types";
 import { type Facts } from "../../../components/host/facts";
 import { type DrainFact } from "../../../components/host/facts/drain";

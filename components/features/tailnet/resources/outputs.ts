@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type TailnetState } from "../../../fleet/state/tailnet";
 import { type PolicyDecision } from "../decidePolicy";
-import { KeyRevocation } from "./keyRevocation";
+import { type KeyRevocation } from "./keyRevocation";
 import { type Registered } from "./register";
 
 /** Outputs besides those of the hosts. */
