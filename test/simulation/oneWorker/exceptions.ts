@@ -45,6 +45,14 @@ const EXCEPTIONS: readonly Exception[] = [
   },
   {
     reason:
+      "Only the canary knows of a deploy that it is trying. A rollback takes back that one, and the voters record it to stop the run.",
+    situations: /^a rollback$/,
+    fields: /^release\.switching/,
+    holdsBack: new RegExp(`${HOSTS.source}|^pin$`),
+    changes: /^\w+ deploys$/,
+  },
+  {
+    reason:
       "The worker's own release is part of a deploy's digest, so a worker whose new settings still wait records them once more.",
     situations: /^a move of the leader/,
     fields: /^init$/,
