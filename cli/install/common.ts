@@ -26,14 +26,14 @@ export interface InstallOptions extends InventoryOptions, ForOptions {
   readonly leaveData?: boolean;
 }
 
-export interface Ending {
+export interface InstallEnding {
   readonly code: number;
   readonly verdict: string;
   readonly note?: string;
   readonly steps?: readonly NextStep[];
 }
 
-export const refused = (name: string, why: string, ...steps: NextStep[]): Ending => ({
+export const refused = (name: string, why: string, ...steps: NextStep[]): InstallEnding => ({
   code: 1,
   verdict: `Nothing was changed on ${name}, because ${why}.`,
   steps,
@@ -51,8 +51,8 @@ export function surroundingsOf(
 
 export function withRoot(
   host: MacLogin,
-  work: (asRoot: Connector) => Promise<Ending>,
-): Promise<Ending> {
+  work: (asRoot: Connector) => Promise<InstallEnding>,
+): Promise<InstallEnding> {
   return withSsh(async (connector) => {
     const asRoot = await unlock(connector, host);
     if (typeof asRoot !== "string") return work(asRoot);

@@ -14,10 +14,19 @@ import { type HostResult } from "../shared/restarts/results";
 import { describeMove, moveOf } from "../shared/restarts/rollbackPlan";
 import { stepByName } from "../shared/restarts/rollbackSteps";
 import { UsageError } from "../shared/terminal/usageError";
-import { type Ending, type InstallOptions, refused, surroundingsOf, withRoot } from "./common";
+import {
+  type InstallEnding,
+  type InstallOptions,
+  refused,
+  surroundingsOf,
+  withRoot,
+} from "./common";
 
 /** Rolls the Mac back, or restarts it. Neither needs a folder, so both work without the stack's state. */
-export async function operate(name: string, options: InstallOptions): Promise<Ending | undefined> {
+export async function operate(
+  name: string,
+  options: InstallOptions,
+): Promise<InstallEnding | undefined> {
   const selection = HostSelection.open([name], options, ["healthSeconds"]);
   const [host] = selection?.chosen ?? [];
   if (!selection || !host) return undefined;
@@ -42,7 +51,7 @@ export async function operate(name: string, options: InstallOptions): Promise<En
       ...flags.filter((flag) => flag !== "--wait-for-jobs"),
     );
   const operation = { ...operationOn(selection, probes, options), verb, again };
-  const unfinished = (code: number, result: HostResult): Ending => ({
+  const unfinished = (code: number, result: HostResult): InstallEnding => ({
     code,
     verdict: `${name} was not ${done}: ${result.detail}`,
     steps: hostSteps([result], operation),

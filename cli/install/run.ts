@@ -30,7 +30,13 @@ import { readOutputs } from "../shared/stack/outputs";
 import { canAsk, confirm } from "../shared/terminal/confirm";
 import { printNext } from "../shared/terminal/printNext";
 import { tableWidth } from "../shared/terminal/terminal";
-import { type Ending, type InstallOptions, refused, surroundingsOf, withRoot } from "./common";
+import {
+  type InstallEnding,
+  type InstallOptions,
+  refused,
+  surroundingsOf,
+  withRoot,
+} from "./common";
 import { operate } from "./operate";
 
 /** Returns the exit code. */
@@ -54,7 +60,7 @@ const kept = (name: string): string =>
   `${name} has the present leader, voters, nodes and secrets, on the code that it ran before.`;
 
 /** Runs the installer with the stack's folder, unless the fleet knows something against its code. */
-async function send(target: Target, options: InstallOptions): Promise<Ending> {
+async function send(target: Target, options: InstallOptions): Promise<InstallEnding> {
   const [{ name }, { stack, file, check, uninstall, force }] = [target, options];
   const outputs = readOutputs({ stack });
   const folder = readFolder(name, { stack });
@@ -156,7 +162,7 @@ async function runWith(
   target: Target,
   folder: NodeFolder,
   options: InstallOptions,
-): Promise<Ending> {
+): Promise<InstallEnding> {
   const [{ name }, { stack, file, check, uninstall, force, endJobs, allowDowngrade }] = [
     target,
     options,
