@@ -195,7 +195,7 @@ describe("the documented commands that contact nobody", () => {
       /^```yaml\n([\s\S]*?)^```$/m.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
     mkdirSync(project);
     writeFileSync(join(project, "distributed_hosts.yaml"), inventory);
-    const moves = commandsToRun("fleet", "leader", { "hub-b": "hub-2", NAME: "hub-3" }).filter(
+    const moves = commandsToRun("fleet", "leader", { OTHER: "hub-2", "hub-b": "hub-3" }).filter(
       ([, , name]) => name?.startsWith("hub-"),
     );
     expect(moves.length).toBeGreaterThan(1);
