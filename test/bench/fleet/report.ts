@@ -167,7 +167,7 @@ Run times of ${LABEL}, with its default settings, Node ${parseInt(process.versio
 - pyinfra's script only fetches, checks out, restarts and waits for an answer. It has no probe, no check of the quorum or of running training, and no rollback, and a failed canary does not stop it.
 - The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet deploy\` makes a preview first. No row has the canary's soak, which by default adds 60 s, or the wait for the leader's first claim.
 - Where hosts are some milliseconds away, a relay delays every frame between the controller and a host, for all tools alike. It runs on the same cores, with real-time priority, and loses nothing. Hosts reach each other at once. "Round trip" has the median and the longest of five measurements a second during the runs.
-- With the quick daemon, the two cores set the pace. p2p-fleet loses there, because it starts Pulumi and probes each host twice, and checks more ([time line](../../test/bench/README.md#the-time-line-of-a-deploy)).
+- With the quick daemon, the two cores set the pace. p2p-fleet loses there, because it starts Pulumi and probes each host twice, and checks more.
 - The ratio compares a median with the fastest one of the same scenario and table. The machine's speed varies, so do not compare two tables.${earlier}
 - "CPU per host" includes the login and the host's daemon. Memory is the sum of the controller's processes.${busy}`;
   const previews = all.filter(
