@@ -22,11 +22,21 @@ function foldersWith(top: string, pattern: RegExp): string[] {
   ];
 }
 
-/** The three simulated months run the same code, and month.slow.test.ts has them all. So one is enough here. */
-function testsIn(folder: string): string[] {
-  return readdirSync(join(projectRoot(), folder))
-    .filter((name) => /^test_\w+\.py$/.test(name))
-    .map((name) => name.replace("test_month_slow.py", "test_month_slow.Month.test_at_80_percent"));
+/**
+ * Returns a folder's tests, with one list for each process. A slow file gets its own, because it may fork, which is
+ * unsafe once another test has left a thread behind.
+ */
+function testsIn(folder: string): string[][] {
+  const files = readdirSync(join(projectRoot(), folder)).filter((name) =>
+    /^test_\w+\.py$/.test(name),
+  );
+  const byProcess = Map.groupBy(files, (name) => name.endsWith("_slow.py") && name);
+  // The three simulated months run the same code, and month.slow.test.ts has them all. So one is enough here.
+  return [...byProcess.values()].map((names) =>
+    names.map((name) =>
+      name.replace("test_month_slow.py", "test_month_slow.Month.test_at_80_percent"),
+    ),
+  );
 }
 
 function run(python: string | null, folder: string, args: readonly string[]) {
@@ -57,9 +67,11 @@ describe.each([
   it.each(foldersWith("test/payload", /^\w+\/test_\w+\.py$/))(
     "passes the tests in %s",
     (folder) => {
-      const { status, stderr } = run(python, folder, ["-m", "unittest", ...testsIn(folder)]);
-      expect(stderr).toMatch(/\nOK( \(skipped=\d+\))?\n$/);
-      expect(status).toBe(0);
+      for (const tests of testsIn(folder)) {
+        const { status, stderr } = run(python, folder, ["-m", "unittest", ...tests]);
+        expect(stderr).toMatch(/\nOK( \(skipped=\d+\))?\n$/);
+        expect(status).toBe(0);
+      }
     },
   );
 

@@ -28,7 +28,9 @@ class WithChosen(OnSmallDisk):
     def setUp(self):
         super().setUp()
         for name in ("standby_room", "standby_trash", "standby_former"):
-            self.enterContext(mock.patch(f"copies.{name}.log"))
+            patch = mock.patch(f"copies.{name}.log")
+            patch.start()
+            self.addCleanup(patch.stop)
         self.put("copies.json", {"rules": [], "standby": RULES})
         self.leader.write(GAMES, bytes(4 * PERCENT))
 
