@@ -8,7 +8,7 @@ from test_space import CHAMPION, GAMES
 from test_standby import ELO
 from test_trash import WithClock
 
-from copies import copier
+from copies import copy_commands
 from copies.copy_source import parse_listing
 from forwarder.leader import leader_record, tenure
 from forwarder.leader.leader_record import Assignment, Record
@@ -97,7 +97,7 @@ class Identity(WithClock):
         champion = (self.leader.folder / CHAMPION).read_bytes()
         self.rebuild()
         self.copy()
-        copier.accept(self.host)
+        copy_commands.accept(self.host)
         for _ in range(2):
             self.write(CHAMPION)
             self.assertEqual({"loss", "deletion"} & set(self.copy()), set())

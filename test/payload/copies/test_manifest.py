@@ -12,7 +12,14 @@ from unittest import mock
 from test_standby import ELO, QUEUE, OnStandby, make_database
 
 from agent.copies import copy_status, restore_watch
-from copies import copier, copy_job, copy_landing, copy_upkeep, standby_manifest, standby_move
+from copies import (
+    copy_commands,
+    copy_job,
+    copy_landing,
+    copy_upkeep,
+    standby_manifest,
+    standby_move,
+)
 from copies.copy_job import Job
 from copies.copy_rules import Rule, Standby
 from copies.copy_schedule import rule_status
@@ -310,11 +317,11 @@ class Losses(OnStandby):
         self.lead(3)
         self.assertEqual(self.state_of_data()[0], 0)
         with mock.patch("sys.stdout"):
-            copier.accept(self.host)
+            copy_commands.accept(self.host)
         self.assertEqual(self.state_of_data(), (1, None))
         told = [self.answer("b", {"ratings": []})["isAccepted"] for _ in range(2)]
         self.assertEqual(told, [True, False])
-        self.assertRaisesRegex(SystemExit, "s has lost no data", copier.accept, self.host)
+        self.assertRaisesRegex(SystemExit, "s has lost no data", copy_commands.accept, self.host)
 
     def test_only_the_standby_says_which_ratings_are_confirmed_or_lost(self):
         report = {"ratings": [ELO], "loss": "no rows"}
@@ -359,7 +366,7 @@ class Losses(OnStandby):
         self.without_named_standby()
         (self.service / ELO).unlink()
         with mock.patch("sys.stdout"):
-            copier.accept(self.host)
+            copy_commands.accept(self.host)
         make_database(self.service / ELO, 2)
         self.assertEqual(self.state_of_data(), (1, None))
         (self.service / ELO).unlink()

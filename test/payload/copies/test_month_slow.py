@@ -25,7 +25,7 @@ from test_standby import ELO, IN_MEMORY
 from test_trash import GAMES_RULE
 
 from agent.copies import copy_status
-from copies import copier, standby_move
+from copies import copy_commands, standby_move
 from copies.copy_host import Host
 from copies.copy_job import Job
 from copies.copy_rules import Rule
@@ -181,7 +181,7 @@ class Month(unittest.TestCase):
     def accept(self):
         self.accepted_at = self.now
         with contextlib.suppress(SystemExit):
-            copier.accept(self.standby.host)
+            copy_commands.accept(self.standby.host)
 
     def move_there_and_back(self):
         self.move()

@@ -9,7 +9,7 @@ from unittest import mock
 
 import test_copies  # noqa: F401
 
-from copies import copier, copy_source
+from copies import copier, copy_commands, copy_source
 from copies.copy_rules import CopyError
 from forwarder.transfers.rsync_command import Denied
 from forwarder.transfers.rsync_opening import rules_end
@@ -63,14 +63,9 @@ class Start(unittest.TestCase):
     def test_comes_after_the_mounts(self):
         reasons = ["/data is not mounted", None]
         schedule = mock.Mock(side_effect=lambda host: sys.exit(len(reasons)))
-        others = mock.patch.multiple(
-            copier,
-            Host=mock.Mock(),
-            Schedule=schedule,
-            start_upkeep=mock.Mock(),
-            signal=mock.Mock(),
-        )
-        mounts = mock.patch.object(copier.mounts, "why_wait", lambda service: reasons.pop(0))
-        with others, mounts, self.assertRaises(SystemExit) as started:
+        start = mock.patch.multiple(copier, Host=mock.Mock(), signal=mock.Mock())
+        others = mock.patch.multiple(copy_commands, Schedule=schedule, start_upkeep=mock.Mock())
+        mounts = mock.patch.object(copy_commands.mounts, "why_wait", lambda service: reasons.pop(0))
+        with start, others, mounts, self.assertRaises(SystemExit) as started:
             copier.main(["run"])
         self.assertEqual(started.exception.code, 0)

@@ -12,7 +12,7 @@ from test_space import CHAMPION, GAMES, PERCENT, OnSmallDisk
 from test_standby import ELO, QUEUE, make_database
 
 from agent.copies import copy_status
-from copies import copier, standby_trash
+from copies import copy_commands, standby_trash
 from copies.copy_job import Job
 from copies.copy_rules import DAY, CopyError, Rule
 from copies.copy_schedule import rule_status
@@ -99,11 +99,11 @@ class Time(WithClock):
         deletion = self.copy(100 * DAY)["deletion"]
         self.assertEqual((deletion["paths"], deletion["seconds"]), ([GAMES], 100 * DAY))
         self.assertEqual(self.rows(self.kept_file(GAMES)), 7)
-        copier.accept(self.host)
+        copy_commands.accept(self.host)
         self.assertNotIn("deletion", self.fact())
         self.copy()
         self.assertEqual(self.kept(), [])
-        self.assertRaisesRegex(SystemExit, "no deletion", copier.accept, self.host)
+        self.assertRaisesRegex(SystemExit, "no deletion", copy_commands.accept, self.host)
 
     def test_games_that_were_begun_anew_between_two_passes_count_as_deleted(self):
         for rows in (9, 10, 1, 2):
@@ -220,7 +220,7 @@ class Space(WithClock):
             self.copy()
             self.delete(path)
             self.copy()
-        copier.accept(self.host)
+        copy_commands.accept(self.host)
         self.fill(84.5)
         for number, left in enumerate(([newer, CHAMPION, other], [CHAMPION, other])):
             self.write(f"data/training/{number}.npz", 2)
