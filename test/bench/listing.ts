@@ -5,19 +5,12 @@
  * npm run bench -- listing [FILES] [ROUNDS]   defaults: 10000, 10
  */
 
-import { readFileSync } from "node:fs";
 import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { startNodes } from "../components/features/copies/nodes";
 import { ask, cleanUp } from "../components/features/paths/forwarders";
+import { processorSeconds } from "./processorTime";
 
-const TICKS_PER_SECOND = 100;
 const FILES_PER_FOLDER = 100;
-
-/** Returns the user and system time of a process with all of its threads. */
-function processorSeconds(pid: number): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
-}
 
 async function measure(count: number, rounds: number): Promise<number> {
   const { source } = (await startNodes("source")).all;

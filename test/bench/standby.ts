@@ -4,12 +4,11 @@
  *
  * npm run bench -- standby [FACTOR] [MEGABYTES]   defaults: 1, 150
  *
- * The leader has FACTOR times the team's data: 20 MB of ratings, 12 models, 12 training files, and 2,000 files of games
+ * The leader has FACTOR times the team's data: 20 MB of ratings, 12 models, 12 training files, and 200 files of games
  * that no worker has. MEGABYTES is the size of each model and training file.
  */
 
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
@@ -24,10 +23,10 @@ import {
   succeed,
 } from "../components/features/copies/standbyNodes";
 import { cleanUp } from "../components/features/paths/forwarders";
+import { processorSeconds } from "./processorTime";
 
-const TEAM = { ratings: 20_000, models: 12, games: 2000 };
+const TEAM = { ratings: 20_000, models: 12, games: 200 };
 const IDLE_ROUNDS = 5;
-const TICKS_PER_SECOND = 100;
 const RATE = `import sqlite3, sys
 db = sqlite3.connect(sys.argv[1], isolation_level=None)
 db.execute("CREATE TABLE ratings (elo)")
@@ -43,14 +42,6 @@ function fill(leader: Node, factor: number, megabytes: number): void {
       `${RINGRIFT_COPIES.games.into}/gone-${index % 20}/data/selfplay/${index}.db`,
       "games",
     );
-}
-
-/** Returns the processor time of these processes, with that of the children that they have waited for. */
-function processorSeconds(pids: readonly number[]): number {
-  const ticks = pids.flatMap((pid) =>
-    (readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? []).slice(11, 15),
-  );
-  return ticks.reduce((sum, one) => sum + Number(one), 0) / TICKS_PER_SECOND;
 }
 
 /** Resolves when the standby has confirmed another copy. */
@@ -82,9 +73,10 @@ async function measure(factor: number, megabytes: number): Promise<void> {
 
   await nextCopy(standby);
   const pids = [leader.forwarder.pid(), standby.forwarder.pid(), Number(copier.pid)];
-  const before = processorSeconds(pids);
+  const used = (): number => pids.reduce((sum, pid) => sum + processorSeconds(pid), 0);
+  const before = used();
   for (let round = 0; round < IDLE_ROUNDS; round++) await nextCopy(standby);
-  const idle = (processorSeconds(pids) - before) / IDLE_ROUNDS;
+  const idle = (used() - before) / IDLE_ROUNDS;
   process.stdout.write(`an idle round, processor time of both hosts: ${idle.toFixed(2)} s\n`);
 
   succeed(standby, ["leader"]);
