@@ -55,7 +55,7 @@ PROXY_LOGIN = r"[^\s:@/]+:\S+@"
 
 def is_secret_by_name(name: str, value: str) -> bool:
     """Returns whether the name suggests a secret, and the value is no switch, number or path."""
-    words, text = re.sub(r"(?<=[a-z])(?=[A-Z])|-", "_", name).lower(), value.strip()
+    words, text = re.sub(r"(?<=[a-z])(?=[A-Z])|[- ]", "_", name).lower(), value.strip()
     if re.search(HARMLESS_NAME, words) or re.fullmatch(f"{NO_VALUE}|{VARIABLE}", text):
         return False
     if re.fullmatch(FILE, text) and not re.search(RANDOM, text):

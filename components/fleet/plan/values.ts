@@ -105,11 +105,9 @@ const DIGEST = /^(?:older: |edited: )?[0-9a-f]{12,}$/;
 
 /** Turns a difference that the probe has found into a change. */
 export function driftChange({ what, is, want, detail }: DriftText): Change {
-  // The rule for secrets knows `ssh_host_keys` as harmless only in the form of a key.
-  const key = what.replaceAll(" ", "_");
-  const wanted = DIGEST.test(want) ? "as configured" : shownValue(key, want);
+  const wanted = DIGEST.test(want) ? "as configured" : shownValue(what, want);
   const isRewritten =
     (DIGEST.test(is) && DIGEST.test(want)) || (is === "edited" && want === "present");
-  const text = isRewritten ? "new content" : `${shownValue(key, is)} → ${wanted}`;
+  const text = isRewritten ? "new content" : `${shownValue(what, is)} → ${wanted}`;
   return { name: what, text, ...(detail ? { lines: detail.split("\n").map(shownLine) } : {}) };
 }
