@@ -180,8 +180,9 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
   it("only lists differing versions when no source is set", async () => {
     fleet.configure("p2p:source", undefined);
     await fleet.mustUp();
-    const { h1: commit = "" } = await heads();
-    await fleet.on("c2", "git -C ~/ringrift checkout -q HEAD~1");
+    // No run has undone the rollback of c2.
+    const { h1: commit = "", c2 } = await heads();
+    expect(c2).not.toBe(commit);
     const preview = await fleet.pulumi("preview", "--expect-no-changes");
     expect(preview.code).toBe(0);
     expect(preview.stdout + preview.stderr).toContain(

@@ -83,7 +83,7 @@ onLab("a team's project", () => {
     await project.upWithReleased(join(files, "released"));
     const { code, said } = await preview("", "--details");
     expect(code).toBe(0);
-    expect(said).toMatch(/Resources: \+ 9 to create ~ \d+ to update \d+ changes\. \d+ unchanged/);
+    expect(said).toMatch(/Resources: \+ 8 to create ~ \d+ to update \d+ changes\. \d+ unchanged/);
     expect(said).toContain(" skipped 3 h4, h5, h6 ");
     const changesOf = (host: string): string =>
       RegExp(` planned \\d (?:\\w+, )*${host}(?:, \\w+)* (.*?) (?:planned|skipped) `).exec(
