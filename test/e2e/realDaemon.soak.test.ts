@@ -10,7 +10,6 @@ import { findAiService } from "../../lab/fleet/checkout";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { type LabOptions } from "../../lab/fleet/options";
 import { readPython } from "../../lab/fleet/python";
-import { withDaemonPackages } from "../../lab/fleet/requirements";
 import { describeUnless } from "../skip";
 import { LEADER, pick, READ, WORKER } from "./realDaemon/fields";
 import { Pair } from "./realDaemon/pair";
@@ -70,7 +69,6 @@ describeUnless(whyNoLab(machineFacts()) || NEEDS_CHECKOUT)("the real daemon", ()
     real = await record("real", {
       checkout: findAiService(checkout),
       python: readPython(python),
-      requirements: withDaemonPackages([]),
     });
     standIn = await record("stand-in", {});
   }, 3_000_000);

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { findAiService } from "../../lab/fleet/checkout";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { readPython } from "../../lab/fleet/python";
-import { withDaemonPackages } from "../../lab/fleet/requirements";
 import { Repository } from "../cli/deploy/repository";
 import { describeUnless } from "../skip";
 import { REPOSITORY, serveRepository } from "./gitServer";
@@ -45,7 +44,6 @@ describeUnless(whyNoLab(machineFacts()) || NEEDS_CHECKOUT)("a trainer with the r
     pair = await Pair.boot(folder, {
       checkout: findAiService(checkout),
       python: readPython(python),
-      requirements: withDaemonPackages([]),
       settings: { "p2p:rollout": { soakSeconds: 2 } },
       adjustCheckout: (copy) =>
         cpSync(copy, join(repository.folder, "ai-service"), {

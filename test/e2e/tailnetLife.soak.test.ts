@@ -207,8 +207,7 @@ describeUnless(obstacle)("the life of a tailnet on a lab", () => {
     it("is not logged out over its own address", async () => {
       settings({ enabled: false });
       const held = both(await fleet.pulumi("preview"));
-      for (const host of HOSTS)
-        expect(held).toMatch(new RegExp(`${host}.*the logout would cut the tailnet address`));
+      expect(held).toMatch(/held +2 c1, h1\s+tailnet: the logout would cut the tailnet address/);
     });
   });
 
