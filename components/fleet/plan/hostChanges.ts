@@ -17,6 +17,7 @@ import { LIMITED } from "../conditions/probe";
 import { isReplaced } from "../conditions/succession";
 import { summarizeChange } from "../run/changes";
 import { isPlanned } from "../run/forecast";
+import { keepsRelease } from "../run/holdRelease";
 import { holdTask } from "../run/holdTask";
 import { changeOf } from "../run/outcomes";
 import { type PlannedCommand, restarts, type Task, type TaskResult } from "../run/task";
@@ -193,7 +194,16 @@ function serviceRestarts(task: Task, facts: Facts): Change[] {
       !!found && (!isInstalledAs(service, found, facts) || bringsNewCode(task.activate.spec, facts))
     );
   };
-  return [...support.filter(supportRestarts), ...team.filter(teamRestarts)].map(({ name }) => ({
-    text: `restart the service ${shownName(name)}`,
-  }));
+  const changed = [...support.filter(supportRestarts), ...team.filter(teamRestarts)];
+  return [...changed.map(({ name }) => shownName(name)), ...carriedServices(task, facts)].map(
+    (name) => ({ text: `restart the service ${name}` }),
+  );
+}
+
+/** Names the services of a release that stays. They share the daemon's variables and secrets, so they restart with it. */
+function carriedServices(task: Task, { teamServices = {} }: Facts): string[] {
+  if (!keepsRelease(task) || !restarts(task)) return [];
+  return Object.entries(teamServices).flatMap(([name, { wanted, installed, leaderOnly }]) =>
+    wanted && installed && !(leaderOnly && task.handover === "from") ? name : [],
+  );
 }

@@ -24,6 +24,8 @@ const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const SEEDS = Number(process.env["CASES"] ?? (isSoak ? 40 : 2));
 /** With this seed, the run that confirms the old pin would remove a service. */
 const UNSHOWN_REMOVAL = 38;
+/** With this seed, a new token restarts the services of a release that is held. */
+const CARRIED_SERVICES = 13;
 const STEPS = 5;
 const WORKERS = ["h4", "h5", "h6"];
 const HOSTS = ["h1", "h2", "h3", ...WORKERS];
@@ -122,7 +124,7 @@ afterAll(() => {
 
 const seeds = Array.from({ length: SEEDS }, (_, index) => FIRST_SEED + index);
 
-it.each([...new Set([...seeds, UNSHOWN_REMOVAL])])(
+it.each([...new Set([...seeds, UNSHOWN_REMOVAL, CARRIED_SERVICES])])(
   "has every restart, deletion and revocation in all three renderings, seed %d",
   async (seed) => {
     const dice = new Dice(seed);
