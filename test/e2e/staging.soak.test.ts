@@ -127,8 +127,9 @@ describeUnless(why)("staging beside a prod of 0.7.0 with tailnet, tunnels and re
     });
     await configure("staging");
     writeInventory("distributed_hosts.staging.yaml", { "hub-1": "h1" });
+    // A host of 0.7.0 has no record of its stack's name.
     expect(await sh("npx fleet preview --stack staging || true")).toContain(
-      "it belongs to the stack prod",
+      "it belongs to the fleet without a p2p:fleetId",
     );
     writeInventory("distributed_hosts.staging.yaml", { "hub-1": "h2" });
     project.edit(STAGING, ["config", "p2p:fleetId"], "");

@@ -102,7 +102,9 @@ onLab("a new rental in a fleet of the team's own devices", () => {
     );
     reader.configure(["p2p:rollout"], { soakSeconds: 1 });
     const { stdout, stderr } = await reader.run("npx fleet preview");
-    expect(flat(stdout + stderr)).toMatch(/the old daemon of h2, which runs skip\. [^.]* over SSH/);
+    const said = flat(stdout + stderr);
+    expect(said).toContain("other nodes hear the old daemon of h2, which runs skip");
+    expect(said).toMatch(/Deal with the old daemon of h2\. [^.]* over SSH/);
   });
 
   it("completes the takeover only after the team has stopped that daemon", async () => {
