@@ -171,8 +171,8 @@ onLab("fleet repair", () => {
     expect(await repair()).toMatchObject({ code: 3, reasons: [text("fleet rollback ran at")] });
     await fleet.lab.inside(VOTER, ["rm", "/opt/ringrift-p2p/repair/rollback.json"]);
     await fleet.lab.inside(WORKER, ["rm", "/opt/ringrift-p2p/repair/rollback.json"]);
-    // Without the record, one worker's report pauses no pass, but that worker is left alone.
-    expect(await repair()).toMatchObject({ code: 1, repaired: [], left: left("no rollback") });
+    // Without the record, one worker's report pauses no pass. That worker is left alone, as its operator wants.
+    expect(await repair()).toMatchObject({ code: 0, repaired: [], left: left("no rollback") });
     await fleet.mustUp();
     expect(await repair()).toMatchObject({ code: 0, outcome: "done" });
   });
