@@ -47,7 +47,10 @@ const isSecretText = (text: string): boolean =>
  * @param name is a key, a variable or an option. It may have the keys above it in front, as in `credentials.github`.
  */
 export function isSecret(name: string, value: string): boolean {
-  const [words, text] = [name.replace(/(?<=[a-z])(?=[A-Z])|[- ]/g, "_").toLowerCase(), value.trim()];
+  const [words, text] = [
+    name.replace(/(?<=[a-z])(?=[A-Z])|[- ]/g, "_").toLowerCase(),
+    value.trim(),
+  ];
   if (isSecretText(text) || (words.includes("proxy") && PROXY_LOGIN.test(text))) return true;
   if (HARMLESS_NAME.test(words) || NO_VALUE.test(text) || VARIABLE.test(text)) return false;
   if (FILE.test(text) && !RANDOM.test(text)) return false;
