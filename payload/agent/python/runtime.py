@@ -44,6 +44,8 @@ if TYPE_CHECKING:
         objects: dict[str, str]
         # Maps each attempt at another torch that has failed to the reason (torch_choice.py).
         torchRefused: dict[str, Literal["absent", "broken"]]
+        # Is set if the venv was built only for another torch, which nobody has asked for.
+        torchAttempt: str
 
 
 OLDEST_PYTHON = (3, 10)
@@ -152,6 +154,12 @@ def save(folder: str, record: Mapping[str, Any]) -> None:
     files.write(folder + VENV_RECORD, json.dumps(record, sort_keys=True).encode())
     if folder == VENV:
         state.update(venv=record["base"], searchPath=record["searchPath"])
+
+
+def refuse_torch(attempt: str) -> None:
+    """Keeps later builds from repeating this attempt at another torch."""
+    record = load(VENV)
+    save(VENV, {**record, "torchRefused": {**record.get("torchRefused", {}), attempt: "broken"}})
 
 
 def has_other_sources(wanted: Wanted, asked: requirements.Requirements, record: VenvRecord) -> bool:

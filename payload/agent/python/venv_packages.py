@@ -49,7 +49,8 @@ def populate_until_accepted(
         try:
             record = populate(chooser, choice, live, mirror)
             if chooser.accepts(choice, record):
-                return record
+                is_for_torch = choice.replaced and not runtime.changes(chooser.wanted)
+                return dict(record, torchAttempt=choice.attempt) if is_for_torch else record
         except Failed as error:
             if not chooser.can_go_on_after(choice, error):
                 raise

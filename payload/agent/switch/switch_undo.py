@@ -16,7 +16,8 @@ from agent.daemon import election
 from agent.git import git
 from agent.jobs import running_jobs
 from agent.journal import Run
-from agent.python import runtime_switch
+from agent.paths import VENV
+from agent.python import runtime, runtime_switch
 from agent.release import release, switch_journal, versions
 from agent.switch import switch_steps, team_control
 from agent.takeover import ownership, way_back
@@ -93,6 +94,14 @@ def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool
     return bool(is_started)
 
 
+def torch_to_blame(switch: dict[str, Any]) -> str | None:
+    """Returns the attempt at another torch, if the failed switch has brought no other release."""
+    target = switch["target"]
+    is_same_release = switch["action"] == "up" and target["digest"] == switch["fallback"]["digest"]
+    was_tried = is_same_release and target["venv"] == runtime_switch.id_of(VENV)
+    return runtime.load(VENV).get("torchAttempt") if was_tried else None
+
+
 def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
     """Undoes a failed switch, and reports the rollback's result beside the switch's error."""
     switch_error, run.error = run.error, None
@@ -101,8 +110,12 @@ def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: A
     for job in running_jobs.long_jobs({"keepsClaims": True}) if switch["restarts"] else []:
         if job["kind"] == "training":
             run.more["endedTraining"] = job["program"]
+    attempt = torch_to_blame(switch)
     is_done = undo(run, switch, service, switch["restarts"])
     is_done = is_done and run.step("rollback health", switch_steps.wait_for_health, service, spec)
+    if is_done and attempt:
+        # It would otherwise come with every later release, and fail that too.
+        run.step("rollback torch", runtime.refuse_torch, attempt)
     if is_done and switch["restarts"]:
         election.reset(digest, spec["health"]["address"], spec["health"]["port"])
     if not is_done:

@@ -106,8 +106,8 @@ class RejectedCanary(Worker):
         self.claims, self.table = [claim("t", "training", at=9_990)], [DAEMON, TRAINING]
         self.patch(switch_undo, "undo", lambda *_: False)
         self.patch(switch_undo.team_control, "remove_others")
-        run, version = Run("activate", "w1"), {"digest": "d", "commit": None}
-        attempt = {"target": version, "fallback": version, "restarts": True}
+        run, version = Run("activate", "w1"), {"digest": "d", "commit": None, "venv": None}
+        attempt = {"action": "up", "target": version, "fallback": version, "restarts": True}
         switch_undo.roll_back(run, attempt, {}, None)
         self.assertEqual(run.more["endedTraining"], "app.training.train")
 

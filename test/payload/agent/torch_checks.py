@@ -16,10 +16,12 @@ from private import PAYLOAD, ROOT
 # isort: split
 from agent import state
 from agent.facts import torch_forecast
+from agent.journal import Run
 from agent.machine import gpu
 from agent.paths import BASE, NEXT_VENV, PYTHON, VENV, VENV_RECORD
 from agent.python import runtime, runtime_build, runtime_switch, torch_gpu
 from agent.python.torch_result import Fault
+from agent.switch import switch_undo
 from agent.system import files
 
 LIST = ("torch>=2.0,<2.16", "numpy>=1.21")
@@ -170,6 +172,41 @@ class Replacing(Rental):
         self.serve("a", "torch", "2.10.0", "raise ImportError('libcudnn.so.9 is missing')")
         self.assertRegex(self.prepare(*LIST).notes[0], "no better torch: .* libcudnn.so.9")
         self.assert_settled("2.1.0")
+
+    def fail_switch(self, digest, is_old_healthy=True):
+        """Switches to a new torch and to the release with this digest, and rolls that back."""
+        self.fill_disk()
+        self.prepare(*LIST)
+        self.fill_disk(free=50)
+        self.prepare(*LIST)
+        old, new = runtime_switch.plan()
+        runtime_switch.use(new)
+        switch = {
+            "action": "up",
+            "target": {"digest": digest, "commit": None, "venv": new},
+            "fallback": {"digest": "digest", "commit": None, "venv": old},
+            "restarts": False,
+            "services": [],
+        }
+        health = mock.Mock(return_value=None, side_effect=None if is_old_healthy else OSError)
+        with (
+            mock.patch.object(switch_undo, "undo", lambda *_: runtime_switch.use(old)),
+            mock.patch.object(switch_undo.switch_steps, "wait_for_health", health),
+            mock.patch.object(switch_undo, "team_control"),
+        ):
+            switch_undo.roll_back(Run("activate", "n1"), switch, {}, None)
+
+    def test_one_on_which_the_daemon_does_not_start_comes_with_no_later_release(self):
+        self.fail_switch("digest")
+        self.assert_settled("2.1.0")
+
+    def test_it_is_not_blamed_for_another_release(self):
+        self.fail_switch("other")
+        self.assertEqual(self.probe(), ([REPLACED], "due"))
+
+    def test_it_is_not_blamed_if_the_daemon_fails_without_it_too(self):
+        self.fail_switch("digest", is_old_healthy=False)
+        self.assertEqual(self.probe(), ([REPLACED], "due"))
 
     def test_it_is_not_repeated_while_a_venv_with_other_requirements_waits(self):
         self.serve("a", "torch", "2.10.0", "raise ImportError('libcudnn.so.9 is missing')")
