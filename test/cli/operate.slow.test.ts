@@ -36,8 +36,12 @@ async function json(...args: string[]) {
   return { code, report, outcomes };
 }
 
-/** Runs a command until it prints the text, then sends it Ctrl-C. */
-async function interrupt(at: string, args: string[], then = (): void => undefined) {
+/** Runs a command until it prints the text or the condition holds, then sends it Ctrl-C. */
+async function interrupt(
+  at: string | (() => boolean),
+  args: string[],
+  then = (): void => undefined,
+) {
   const child = spawn(process.execPath, [BIN, ...args, "--yes", "--json"], {
     cwd: hosts.folder,
     env,
@@ -45,7 +49,7 @@ async function interrupt(at: string, args: string[], then = (): void => undefine
   let stderr = "";
   child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
   const ended = Promise.all([text(child.stdout), once(child, "exit")]);
-  await eventually(() => stderr.includes(at) || undefined);
+  await eventually(() => (typeof at === "string" ? stderr.includes(at) : at()) || undefined);
   child.kill("SIGINT");
   await eventually(() => stderr.includes("fleet: ") || undefined);
   then();
@@ -435,6 +439,14 @@ w1: 1 model and 1 game file (20 B) exist only there; compared with v1, v2, v3, w
     hosts.change("w1", { runningJobs: [TRAINING] });
     const { code, report } = await interrupt("waiting for training", ["drain", "w1"]);
     expect([code, report.hosts[0]?.outcome, hosts.calls]).toEqual([130, "draining", ["w1 drain"]]);
+  });
+
+  it("names no job of an idle host after Ctrl-C before the first probe", async () => {
+    const { promise, resolve } = Promise.withResolvers<object>();
+    hosts.onPhase = () => promise;
+    const isAsked = () => hosts.calls.length > 0;
+    const { report } = await interrupt(isAsked, ["drain", "w1"], () => resolve({}));
+    expect(report.hosts[0]?.detail).toMatch(/^no job runs/);
   });
 });
 

@@ -7,7 +7,7 @@ import { describeJobs } from "../../../components/host/facts/jobs";
 import { sshConnector } from "../../../components/host/sshConnector";
 import { type HostSelection, type Reached, runAgent } from "../restarts/hostSelection";
 import { type HostResult, tell } from "../restarts/results";
-import { type Waited, waitForJobs } from "../restarts/waitForJobs";
+import { mayBeFetching, type Waited, waitForJobs } from "../restarts/waitForJobs";
 
 export interface Drained extends HostResult {
   readonly drain?: DrainFact | null;
@@ -84,9 +84,9 @@ async function wait(
   return { ...result, outcome: state === "idle" ? "done" : "draining", detail };
 }
 
-function describeRest({ facts, jobs, state }: Waited): string {
+function describeRest({ facts, jobs }: Waited): string {
   if (jobs.length > 0) return `still running: ${describeJobs(jobs)}`;
-  if (state === "busy") return "it has claimed a job, which may still be fetching its data";
+  if (mayBeFetching(facts)) return "it has claimed a job, which may still be fetching its data";
   const later = facts.runningJobs ?? [];
   return later.length > 0
     ? `its jobs have ended; begun since: ${describeJobs(later)}`

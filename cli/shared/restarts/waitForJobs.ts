@@ -36,7 +36,7 @@ const REMINDER_MILLISECONDS = 60_000;
 /** A claimed training may fetch its data for this long before its process starts. */
 export const FETCH_SECONDS = 600;
 
-const mayBeFetching = (facts: Facts): boolean =>
+export const mayBeFetching = (facts: Facts): boolean =>
   hasGotJob(facts) && (facts.paths?.activity?.claimsSent.at(-1) ?? Infinity) < FETCH_SECONDS;
 
 /**
