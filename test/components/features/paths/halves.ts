@@ -2,6 +2,7 @@
 
 import type * as http from "node:http";
 import * as net from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "../../../eventually";
 import { ask, type Forwarder, type Link } from "./forwarders";
 
@@ -114,6 +115,8 @@ export class Halves {
     await eventually(
       async () => (await ask(to.host, to.port, request)).status === 200 || undefined,
     );
+    // A relay's HTTP API passes on only ten requests a second.
+    if (prefix) await sleep(1000);
     [this.senders, this.receivers] = [[], []];
     const send = (name: string, text: string) => {
       const end = new End(name, net.connect(to.port, to.host));
