@@ -74,6 +74,11 @@ def foreign_holders(service, port):
     return [pid for pid in ports.holders(port) if not (service.owns(pid) or inspection.is_support_process(pid))]
 
 
+def own_holders(service, port: int) -> "list[int]":
+    """Returns the daemon's processes on the port, which a forwarder has too, at other addresses."""
+    return [pid for pid in ports.holders(port) if service.owns(pid) and not inspection.service_of(pid)]
+
+
 def fault(service, node, address, port, fact=None):
     """Why the daemon is not up, or None. `healthy: false` is up: it means busy. `fact`: the service's, if it was just asked."""
     fact = fact or service.fact()
@@ -81,7 +86,7 @@ def fault(service, node, address, port, fact=None):
         return "the service is %s" % (fact["detail"] if fact else "absent")
     for pid in foreign_holders(service, port):
         return "port %d is held by %s" % (port, ports.name_of(pid))
-    daemons = [pid for pid in ports.holders(port) if service.owns(pid) and not inspection.service_of(pid)]
+    daemons = own_holders(service, port)
     if not daemons:
         return "nothing listens on port %d yet" % port
     if not any(map(service.supervises, daemons)):
@@ -100,24 +105,25 @@ def lasting_fault(service, node, address, port):
     return fault(service, node, address, port) if seen and seen.startswith("/") else seen
 
 
-def pause(port, pid, end):
+def pause(service, port, pid, end):
     """
-    Half a second; while nothing listens on the port, until something does. That is the last thing that a daemon does at its
+    Half a second; while the daemon does not listen, until the port's sockets change. To listen is the last thing that it does at its
     start, and to ask its manager costs far more than to ask the kernel. So that wait lasts a second, or up to five while
     the process `pid` lives and the time `end` has not come.
     """
-    if listens(port):
+    before = sockets_on(port)
+    if own_holders(service, port):
         return time.sleep(0.5)
     for turn in range(50):
         if turn >= 10 and (not pid or inspection.stat_of(pid)[0] is None or time.monotonic() > end):
             return
         time.sleep(0.1)
-        if listens(port):
+        if sockets_on(port) != before:
             return
 
 
-def listens(port):
-    return any(held == port for _, held, _ in ports.listeners())
+def sockets_on(port: int) -> set:
+    return {one for one in ports.listeners() if one[1] == port}
 
 
 def wait(service, node, address, port, seconds):
@@ -132,4 +138,4 @@ def wait(service, node, address, port, seconds):
         if seen is None:
             return
         patience.spend(seen, 0, fact)
-        pause(port, (fact or {}).get("pid"), patience.end)
+        pause(service, port, (fact or {}).get("pid"), patience.end)
