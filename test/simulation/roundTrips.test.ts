@@ -1,7 +1,7 @@
 /** The voters restart one after the other, so every round trip between two of them makes the whole rollout longer. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { SimulatedStack } from "./stack";
+import { SimulatedStack, sourceAt } from "./stack";
 
 // No answer becomes too old while the clock stands still.
 beforeEach(() => void jest.spyOn(performance, "now").mockReturnValue(0));
@@ -36,4 +36,43 @@ it("asks every voter once between two voters' restarts", async () => {
   const between = (await restartAll()).join(" ").split(" restart ").slice(1, -1);
   const asked = between.map((names) => names.split(" ").filter((name) => VOTERS.includes(name)));
   expect(asked.map((names) => names.sort())).toEqual([VOTERS, VOTERS, VOTERS, VOTERS]);
+});
+
+describe("the hosts that restart in a row", () => {
+  /** Ships a commit, and returns the commands as they begin. `prepare` on w1, the canary, ends when `isDone`. */
+  async function ship(isDone: (commands: readonly string[]) => boolean): Promise<string[]> {
+    const stack = new SimulatedStack([...VOTERS, "w1", "w2"], VOTERS);
+    stack.settings["source"] = sourceAt(1);
+    await stack.up();
+    stack.settings["source"] = sourceAt(2);
+    const { hosts } = stack;
+    const [probe, runPhase] = [hosts.probe.bind(hosts), hosts.runPhase.bind(hosts)];
+    const commands: string[] = [];
+    jest.spyOn(hosts, "probe").mockImplementation(async (targets, ...rest) => {
+      // Only a voter's check of the quorum has to wait for the last voter.
+      if (targets.some(({ name }) => name === "h5")) await sleep(50);
+      return probe(targets, ...rest);
+    });
+    jest.spyOn(hosts, "runPhase").mockImplementation(async (connection, phase, stdin) => {
+      const command = `${phase} ${(JSON.parse(stdin) as { node: string }).node}`;
+      if (phase === "prepare" || phase === "activate") commands.push(command);
+      if (command === "prepare w1")
+        do await sleep(50);
+        while (!isDone(commands));
+      return runPhase(connection, phase, stdin);
+    });
+    expect((await stack.up()).recap.light).toBe("green");
+    return commands;
+  }
+
+  it("get their commands before the others", async () => {
+    const commands = await ship(() => true);
+    expect(commands.slice(0, 2)).toEqual(["prepare w1", "activate w1"]);
+    expect(commands.filter((one) => one.startsWith("activate"))[1]).toBe("activate h2");
+  });
+
+  it("do not keep the others from being prepared during a long download", async () => {
+    const commands = await ship((begun) => begun.includes("prepare w2"));
+    expect(commands.indexOf("prepare w2")).toBeLessThan(commands.indexOf("activate w1"));
+  });
 });

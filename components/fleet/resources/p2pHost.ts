@@ -173,7 +173,7 @@ export class P2pHost {
 
   /** Switches the release and waits until it is healthy. */
   activate(
-    { spec, decision }: PlannedCommand<ActivateSpec>,
+    { spec, decision, inTurn }: PlannedCommand<ActivateSpec>,
     options: ActivateOptions = {},
     whyNot?: Call["whyNot"],
   ): Promise<CommandResult> {
@@ -185,7 +185,7 @@ export class P2pHost {
     // The plugin's command has the usual time limit, which a new leader's last copy may pass.
     if (spec.state === "present" && spec.restoresData)
       this.activation = { ...this.activation, isByPlugin: false };
-    return this.run({ ...this.activation, extra: options, whyNot }, decision);
+    return this.run({ ...this.activation, extra: options, whyNot, inTurn }, decision);
   }
 
   /**

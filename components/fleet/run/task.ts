@@ -158,7 +158,7 @@ export function restarts({ activate, keepsRunning }: Task): boolean {
 export interface PlannedCommand<Spec> {
   readonly spec: Spec;
   readonly decision: CommandDecision;
-  /** Makes `prepare` or `secrets` take turns with those of other hosts. @default all run at once */
+  /** Makes the command take turns with those of other hosts. @default all run at once */
   readonly inTurn?: (work: () => Promise<CommandResult>) => Promise<CommandResult>;
   /** True for a `join` whose tailscaled `prepare` has yet to start. @default false */
   readonly needsPrepare?: boolean;

@@ -21,6 +21,7 @@ import { holdTask } from "../../run/holdTask";
 import { type Runner, type Task, type TaskResult, type ActivateOptions } from "../../run/task";
 import { type VerdictTracker } from "../../run/verdictTracker";
 import { confirmReachable, mayCutOff } from "../disarm";
+import { HeadStart } from "../headStart";
 
 /** A host that the operator has left out gets this decision, which is no failure. */
 export const LEFT_OUT = hold(LIMITED, "skipped: left out by --target or --exclude");
@@ -32,6 +33,8 @@ const NOT_RUN: CommandResult = { kind: "not run" };
 export class HostRun {
   /** This is undefined until the host's `activate` has ended, or was postponed. */
   result: TaskResult | undefined;
+  /** It ends when `activate` is sent, or is known not to run. */
+  readonly headStart = new HeadStart();
   private readonly host: P2pHost;
   private isCarrying = false;
   /** These commands have to succeed before the daemon is restarted. */
@@ -176,8 +179,12 @@ export class HostRun {
       decided = (await lateRefusal?.()) ?? decision;
       return decided.kind === "waiting" ? decided.why : undefined;
     };
-    const step = { spec: this.task.activate.spec, decision };
-    const activate = await this.host.activate(step, options, whyNot);
+    const inTurn = (work: () => Promise<CommandResult>) => {
+      this.headStart.end();
+      return work();
+    };
+    const step = { spec: this.task.activate.spec, decision, inTurn };
+    const activate = await this.host.activate(step, options, whyNot).finally(this.headStart.end);
     const isLeftOut =
       activate.kind === "left out" ||
       (await this.isLeftOut()) ||

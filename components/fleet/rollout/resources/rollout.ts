@@ -1,6 +1,6 @@
 /**
  * Begins a rollout: it registers every host's resources, and starts the waves of restarts.
- * Example: h1 is in order, and w1 and w2 get new code. Both are prepared at once, and each then waits for its turn.
+ * Example: h1 is in order, and w1 and w2 get new code. Both are prepared, and each then waits for its turn.
  * Rules: components/fleet/rollout/README.md#a-bad-commit-then-a-good-one
  */
 
@@ -8,11 +8,14 @@ import * as pulumi from "@pulumi/pulumi";
 import { HostParent } from "../../resources/p2pHost";
 import { runProgress } from "../../resources/progress";
 import { hasWork } from "../../resources/stage";
+import { type CommandResult } from "../../run/commandResult";
 import { TOP_LEVEL } from "../../run/fleetConfig";
 import { Forecast } from "../../run/forecast";
 import { type Task, type TaskResult } from "../../run/task";
 import { type VerdictTracker } from "../../run/verdictTracker";
+import { chooseCanary } from "../canary";
 import { type RolloutOptions } from "../rolloutOptions";
+import { canaryHosts } from "../soak";
 import { HostRun, needsActivation } from "./hostRun";
 import { previewOptions, PreviewRun } from "./previewRun";
 import { Waves } from "./waves";
@@ -37,7 +40,17 @@ export async function rollOut(
   const { prefix, parent } = options.scope ?? TOP_LEVEL;
   const newParent = (name: string) => new HostParent(prefix + name, { prefix }, { parent });
   const forecast = pulumi.runtime.isDryRun() && new Forecast(tasks, options.selfManaged);
-  const hosts = tasks.map((task) => {
+  const canary = chooseCanary(canaryHosts(tasks, options, codeVerdicts), options.hasOtherWorkers);
+  const behindCanary = (task: Task): Task => {
+    const isBehind = canary.kind === "host" && canary.name !== task.name;
+    if (!isBehind || !codeVerdicts.needsCanary(task.name) || task.prepare.inTurn) return task;
+    const inTurn = async (work: () => Promise<CommandResult>): Promise<CommandResult> => {
+      await hosts.find(({ name }) => name === canary.name)?.headStart.wait();
+      return work();
+    };
+    return { ...task, prepare: { ...task.prepare, inTurn } };
+  };
+  const hosts: HostRun[] = tasks.map(behindCanary).map((task) => {
     const host = [task, shared ?? newParent(task.name), options, codeVerdicts] as const;
     return forecast ? new PreviewRun(forecast, ...host) : new HostRun(...host);
   });

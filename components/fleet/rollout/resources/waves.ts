@@ -83,7 +83,7 @@ export class Waves {
     const rest = this.pendingByWave();
     await Promise.all([
       this.voterWave(rest.voter).then(() => this.drainVoters()),
-      this.workerWave([...rest.running, ...rest.worker]),
+      this.workerWave([...rest.running, ...rest.worker], this.named(rest.voter)[0]),
     ]);
     await this.restartLeader();
   }
@@ -183,7 +183,8 @@ export class Waves {
   }
 
   /** Restarts the workers. One that waits for its training does not count against `maxParallel`. */
-  private async workerWave(names: readonly string[]): Promise<void> {
+  private async workerWave(names: readonly string[], firstVoter?: HostRun): Promise<void> {
+    await firstVoter?.headStart.wait();
     const draining = this.draining().filter((host) => this.turns.turnOf(host) !== "voter");
     await Promise.all(
       [...draining, ...this.named(names)].map(async (host) => {
