@@ -8,6 +8,8 @@ import { Unwatched } from "./unwatched";
 
 /** The fleet has this many runs to become green. */
 const ROUNDS = 5;
+/** After a killed run has revoked a host, a run that leaves that host out is refused with this step. */
+const UNSAVED_REVOCATION = /did not finish has revoked.*run\s+this\s+on\s+all\s+hosts/s;
 
 class Walk {
   failure: Failure | undefined;
@@ -68,7 +70,10 @@ class Walk {
 
   private async up(up: Up): Promise<UpResult> {
     const judge = this.oracle.watchUp(up);
-    const result = await this.fleet.deploy(up);
+    const result = await this.fleet.deploy(up).catch((error: Error) => {
+      if (!up.limit || !UNSAVED_REVOCATION.test(error.message)) throw error;
+    });
+    if (!result) return this.up({});
     this.unwatched.afterUp(up, result);
     this.check(judge(result), "up", result.lines);
     return result;
