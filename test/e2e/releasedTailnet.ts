@@ -3,11 +3,17 @@
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { loadInventory } from "../../hosts/inventory";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { cloudflareSettings } from "../../lab/fleet/cloudflare";
+import { cloudflaredProgram } from "../../lab/fleet/cloudflaredCache";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { type LabOptions } from "../../lab/fleet/options";
+import { silent } from "../../lab/fleet/progress";
 import { tailnetSettings } from "../../lab/fleet/tailnet";
 import { until } from "../../lab/fleet/until";
+import { rootFromOutside } from "../../lab/hosts/boot";
+import { joinByHand } from "../../lab/inUse/tailnet";
 import { unpackCommit } from "../history";
 import { installPackage } from "../package/installed";
 import { LabFleet } from "./labFleet";
@@ -21,9 +27,12 @@ import { writePrograms } from "./wayBack";
 
 export const HOSTS = ["h1", "c2", "x1"];
 
+/** A Mac whose sudo needs a password is listed as a member. */
+export const WELL_WITH_MAC = /Fleet: green.*healthy +(3 c2, h1, x1|2 c2, x1\nmember +1 h1)/s;
+
 /** An older version starts our tailscaled with another port, and so restarts it on c2, as the manual allows. */
 export function afterWayBack(before: Standing): object {
-  return { ...before, pids: [before.pids[0], expect.any(String), before.pids[2]] };
+  return { ...before, pids: before.pids.with(-2, expect.any(String) as string) };
 }
 
 interface Start {
@@ -31,6 +40,8 @@ interface Start {
   readonly container?: object;
   /** Whether the release's own `fleet init` writes the project, and not this version's. */
   readonly runsOwnInit?: boolean;
+  /** Whether the leader h1 is a Mac that runs install. */
+  readonly hasMac?: boolean;
 }
 
 export class ReleasedTailnet {
@@ -38,6 +49,7 @@ export class ReleasedTailnet {
   fleet!: LabFleet;
   tailnet!: TailnetLab;
   project!: TeamProject;
+  private hasMac = false;
 
   packageIn = (name: string) => join(this.files, name, "node_modules", "p2p-fleet");
   sh = (line: string) => this.project.must("sh", "-ec", line);
@@ -47,11 +59,17 @@ export class ReleasedTailnet {
    * Boots a lab on whose tailnet the team has x1, and prepares a project with this release for its first `up`.
    */
   async start(release: string, services: LabOptions["with"], options: Start = {}): Promise<void> {
-    const { container = {}, runsOwnInit = false } = options;
+    const { container = {}, runsOwnInit = false, hasMac = false } = options;
     const { files } = this;
+    this.hasMac = hasMac;
     const lab = tailnetFiles(files, [...HOSTS, "h3"]);
     for (const [key, value] of Object.entries(container))
       editYaml(lab.inventory, ["hosts", "c2", key], value);
+    if (hasMac) {
+      editYaml(lab.machines, ["h1"], { kind: "mac" });
+      editYaml(lab.inventory, ["hosts", "h1", "ssh_user"], "team");
+      editYaml(lab.inventory, ["hosts", "h1", "p2p_managed"], "installer");
+    }
     this.fleet = await LabFleet.up({ ...lab, with: services });
     this.tailnet = new TailnetLab(this.fleet);
     await unpackCommit(release, join(files, "source"));
@@ -76,9 +94,10 @@ export class ReleasedTailnet {
   /** Makes the leader a device of the team and the relay of c2, and deploys the fleet with tunnels. */
   async deployWithTunnelsAndRelay(): Promise<void> {
     const { project } = this;
-    await this.joinByHand("h1");
-    for (const [host, address] of Object.entries(await this.tailnet.addresses()))
-      project.edit(INVENTORY, ["hosts", host, "tailscale_ip"], address);
+    await (this.hasMac ? this.equipMac() : this.joinByHand("h1"));
+    const devices = await this.devices();
+    for (const host of ["h1", "x1"])
+      project.edit(INVENTORY, ["hosts", host, "tailscale_ip"], devices[host]?.addresses[0]);
     project.edit(INVENTORY, ["hosts", "h1", "relay_capable"], true);
     project.edit(INVENTORY, ["hosts", "c2", "nat_blocked"], true);
     const { config, env } = cloudflareSettings(this.fleet.lab.directory);
@@ -93,6 +112,21 @@ export class ReleasedTailnet {
     await this.fleet.on(host, "ln -s /root/tailscale /usr/local/bin");
   }
 
+  /** Gives the Mac Tailscale's app and Homebrew's cloudflared, as the manual says. */
+  private async equipMac(): Promise<void> {
+    const { lab } = this.fleet;
+    const { plan } = loadInventory(this.fleet.read(), lab.inventory);
+    await joinByHand(lab, [lab.machine("h1")], plan as FleetPlan, silent);
+    const installed = join(rootFromOutside(lab, "h1"), "opt/homebrew/bin/cloudflared");
+    cpSync(cloudflaredProgram("cloudflared"), installed, { dereference: true });
+  }
+
+  /** Returns each host's device. That of the Mac has another name. */
+  private async devices(): Promise<Record<string, (LabDevice & { nodeKey?: string }) | undefined>> {
+    const devices = await this.tailnet.devices();
+    return { h1: devices["box-0-11"], ...devices };
+  }
+
   configure(settings: object): void {
     for (const [name, value] of Object.entries(settings))
       this.project.edit(SETTINGS, ["config", name], value);
@@ -104,7 +138,7 @@ export class ReleasedTailnet {
     const url = `${this.fleet.lab.cloudflare()?.adminUrl}/state`;
     const state = JSON.parse(await this.project.must("curl", "-sf", url)) as CloudflareState;
     const ids = (objects: readonly unknown[]) => objects.map((one) => (one as { id: string }).id);
-    const devices = (await tailnet.devices()) as Record<string, LabDevice & { nodeKey?: string }>;
+    const devices = await this.devices();
     return {
       tunnels: ids(state.tunnels.filter(({ deletedAt }) => !deletedAt)),
       records: ids(state.records),
@@ -112,7 +146,9 @@ export class ReleasedTailnet {
       policy: await tailnet.policy(),
       nodeKeys: HOSTS.map((host) => devices[host]?.nodeKey),
       tags: HOSTS.map((host) => devices[host]?.tags ?? []),
-      ...(await tailnet.standing(HOSTS)),
+      // A Mac's tailscaled is out of every run's reach.
+      ...(await tailnet.standing(HOSTS.slice(this.hasMac ? 1 : 0))),
+      daemons: await this.fleet.startTimes(HOSTS),
     };
   }
 
@@ -123,15 +159,18 @@ export class ReleasedTailnet {
     await until(async () => (await relays())?.["h1"] === null, 120_000, 1_000);
     expect(await relays()).toEqual({ h1: null });
     for (const host of HOSTS) {
-      const record = await this.fleet.on(host, "cat /opt/ringrift-p2p/state/state.json");
-      expect(JSON.parse(record)).toMatchObject({ writtenBy: { version } });
+      const record = await this.fleet.lab.inside(host, [
+        "cat",
+        "/opt/ringrift-p2p/state/state.json",
+      ]);
+      expect(JSON.parse(record.stdout)).toMatchObject({ writtenBy: { version } });
     }
   }
 
   async expectSettledOn(version: string): Promise<void> {
     await this.expectOn(version);
     const preview = await this.sh("npx fleet preview --expect-no-changes");
-    expect(preview).toMatch(/healthy +3 c2, h1, x1/);
+    expect(preview).toMatch(this.hasMac ? WELL_WITH_MAC : /healthy +3 c2, h1, x1/);
   }
 
   async down(): Promise<void> {

@@ -70,7 +70,7 @@ export function tailnetFiles(
   });
   const files = { inventory: join(folder, "fleet.yaml"), machines: join(folder, "machines.yaml") };
   writeFileSync(files.inventory, stringify(fleet));
-  writeFileSync(files.machines, stringify(machines));
+  writeFileSync(files.machines, stringify(machines, { aliasDuplicateObjects: false }));
   return files;
 }
 
