@@ -189,10 +189,11 @@ class Replacing(Rental):
             "services": [],
         }
         health = mock.Mock(return_value=None, side_effect=None if is_old_healthy else OSError)
-        with (
-            mock.patch.object(switch_undo, "undo", lambda *_: runtime_switch.use(old)),
-            mock.patch.object(switch_undo.switch_steps, "wait_for_health", health),
-            mock.patch.object(switch_undo, "team_control"),
+        with mock.patch.multiple(
+            switch_undo,
+            undo=lambda *_: runtime_switch.use(old),
+            switch_steps=mock.Mock(wait_for_health=health),
+            team_control=mock.DEFAULT,
         ):
             switch_undo.roll_back(Run("activate", "n1"), switch, {}, None)
 
