@@ -94,12 +94,9 @@ def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool
     return bool(is_started)
 
 
-def torch_to_blame(switch: dict[str, Any]) -> str | None:
-    """Returns the attempt at another torch, if the failed switch has brought no other release."""
-    target = switch["target"]
-    is_same_release = switch["action"] == "up" and target["digest"] == switch["fallback"]["digest"]
-    was_tried = is_same_release and target["venv"] == runtime_switch.id_of(VENV)
-    return runtime.load(VENV).get("torchAttempt") if was_tried else None
+def torch_to_blame(venv_id: str | None) -> str | None:
+    """Returns the attempt at another torch for which this venv was built, if it is in use."""
+    return runtime.load(VENV).get("torchAttempt") if venv_id == runtime_switch.id_of(VENV) else None
 
 
 def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
@@ -110,7 +107,8 @@ def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: A
     for job in running_jobs.long_jobs({"keepsClaims": True}) if switch["restarts"] else []:
         if job["kind"] == "training":
             run.more["endedTraining"] = job["program"]
-    attempt = torch_to_blame(switch)
+    is_same_release = switch["action"] == "up" and switch["target"]["digest"] == digest
+    attempt = torch_to_blame(switch["target"]["venv"]) if is_same_release else None
     is_done = undo(run, switch, service, switch["restarts"])
     is_done = is_done and run.step("rollback health", switch_steps.wait_for_health, service, spec)
     if is_done and attempt:
