@@ -75,8 +75,10 @@ class Torch(unittest.TestCase):
         self.assertEqual([fault.kind, fault.cuda], ["start", self.truth["cuda"]])
 
     def test_a_lack_of_code_names_the_card(self):
-        for_kepler = "import torch; torch._C._cuda_getArchFlags = lambda: 'sm_37'\n"
-        fault = torch_result.parse(run(for_kepler + torch_result.ASK))
+        # torch fails at its start if it is told of code that is missing from its own table.
+        other = "sm_90" if self.capability // 10 == 8 else "sm_80"
+        for_other = f"import torch; torch._C._cuda_getArchFlags = lambda: '{other}'\n"
+        fault = torch_result.parse(run(for_other + torch_result.ASK))
         self.assertEqual(fault[1:], ("code", None, None, self.card, self.capability))
 
     @unittest.skipUnless(os.path.exists(STUBS + "/libcuda.so"), "needs CUDA's toolkit")
