@@ -40,7 +40,9 @@ export async function rollOut(
   const { prefix, parent } = options.scope ?? TOP_LEVEL;
   const newParent = (name: string) => new HostParent(prefix + name, { prefix }, { parent });
   const forecast = pulumi.runtime.isDryRun() && new Forecast(tasks, options.selfManaged);
-  const canary = chooseCanary(canaryHosts(tasks, options, codeVerdicts), options.hasOtherWorkers);
+  const waveOptions = forecast ? previewOptions(options, forecast) : options;
+  const candidates = canaryHosts(tasks, waveOptions, codeVerdicts);
+  const canary = chooseCanary(candidates, options.hasOtherWorkers);
   const behindCanary = (task: Task): Task => {
     const isBehind = canary.kind === "host" && canary.name !== task.name;
     if (!isBehind || !codeVerdicts.needsCanary(task.name) || task.prepare.inTurn) return task;
@@ -60,11 +62,7 @@ export async function rollOut(
     );
   const idle = hosts.filter((host) => !needsActivation(host));
   const settled = idle.map((host) => host.postpone(host.task.activate.decision));
-  const waves = new Waves(
-    hosts,
-    forecast ? previewOptions(options, forecast) : options,
-    codeVerdicts,
-  );
+  const waves = new Waves(hosts, candidates, waveOptions, codeVerdicts);
   // An uninstall begins by looking for deferred hosts among these.
   if (options.backbone) await Promise.all(settled);
   await Promise.all([...settled, waves.run()]);

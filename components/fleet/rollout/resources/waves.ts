@@ -17,7 +17,7 @@ import { byPreference, type CanaryChoice, type CanaryHost, chooseCanary } from "
 import { RestartGroups } from "../groups";
 import { type RolloutOptions } from "../rolloutOptions";
 import { Scheduler } from "../scheduler";
-import { canaryHosts, restartOf } from "../soak";
+import { restartOf } from "../soak";
 import { orderRestarts } from "../waves";
 import { carryOn } from "./carryOn";
 import { handOver } from "./handOver";
@@ -35,10 +35,10 @@ export class Waves {
   private readonly turns: Turns;
   private readonly scheduler: Scheduler;
   private readonly acting: ReadonlyMap<string, HostRun>;
-  private readonly candidates: readonly CanaryHost[];
 
   constructor(
     private readonly hosts: readonly HostRun[],
+    private readonly candidates: readonly CanaryHost[],
     private readonly options: RolloutOptions,
     private readonly codeVerdicts: VerdictTracker,
   ) {
@@ -50,7 +50,6 @@ export class Waves {
       isRunning: (name) => hosts.some((host) => host.name === name && isRunning(host)),
     });
     this.acting = new Map(hosts.filter(needsActivation).map((host) => [host.name, host]));
-    this.candidates = canaryHosts(tasks, options, codeVerdicts);
     this.scheduler = new Scheduler({
       turn: async (name, wave) =>
         (await this.turns.take(this.acting.get(name) as HostRun, wave)) === "done",
