@@ -28,16 +28,16 @@ describe.each(engines)("the output for 50 hosts, on $name", (engine) => {
     const changed = ["gpu-12", "gpu-24", "gpu-36"];
     for (const host of changed) fleet.faults.set(host, "stopped");
     const names = changed.join(", ");
-    for (const [args, said, row] of [
-      [["preview", "--stack", "lab"], `Restarts:\n  ${names}: start\n`, ""],
-      [["up", "--stack", "lab", "--yes"], names, `Time: .*\nchanged +3 ${names}\n +started\n`],
+    for (const [args, row] of [
+      [["preview", "--stack", "lab"], ""],
+      [["up", "--stack", "lab", "--yes"], `Time: .*\nchanged +3 ${names}\n`],
     ] as const) {
       const { code, stdout, stderr } = await fleet.fleet(...args);
       expect([code, stderr]).toEqual([0, expect.any(String)]);
       const lines = linesOf(`${stdout}${stderr}`);
       expect(lines.length).toBeLessThanOrEqual(LINES);
       expect(stdout.match(/^\s*Fleet: /gm)).toHaveLength(1);
-      expect(stdout).toContain(said);
+      expect(stdout).toContain(`Restarts:\n  ${names}: start\n`);
       // The summary is the end of the output.
       expect(stdout.slice(stdout.indexOf("\nFleet: "))).toMatch(
         new RegExp(`^\nFleet: green\nVoters: .*\nLeader: .*\nVersion: .*\n${row}healthy +47 .*\n`),
