@@ -14,7 +14,8 @@ DATA = Path(__file__).resolve().parent / "data"
 
 
 def wanted():
-    return [one.suffix[1:] for one in DATA.glob("wanted.*")]
+    """Is never empty: the real leader takes that for all types, and the stand-in stops asking."""
+    return [one.suffix[1:] for one in DATA.glob("wanted.*")] or ["nothing"]
 
 
 def hold():
@@ -31,10 +32,19 @@ def limit_real_claims(module):
 
     def create_limited(self, *args, **kwargs):
         create(self, *args, **kwargs)
-        # The leader takes an empty list for all types.
-        self._get_allowed_work_types = lambda: wanted() or ["nothing"]
+        self._get_allowed_work_types = wanted
 
     module.WorkerPullLoop.__init__ = create_limited
+
+
+@after_import("scripts.p2p.orchestrators.process_spawner_orchestrator")
+def refuse_unasked_jobs(module):
+    """After some minutes, the real daemon starts selfplay by itself, and counts it for a while."""
+
+    async def start_nothing(*_, **__):
+        return None
+
+    module.ProcessSpawnerOrchestrator.start_local_job = start_nothing
 
 
 @after_import("scripts.p2p.worker")
