@@ -90,12 +90,14 @@ async function pinAndRun(
     : early;
   const result = run.result && withMembers(run.result, macs);
   const edits: Edits = () => [...new Set([...editedFiles(), ...editedInputs()])];
+  // Somebody who has moved the pin meanwhile, as a rollback does, no longer wants a second attempt.
+  const isStillPinned = latestPin(stack) === commit;
   // A Mac that is not held may run the commit now, or will after its command.
   const ending: Ending =
     result && macs.some(({ outcome, keepsRelease }) => outcome !== "held" && !keepsRelease)
       ? { pin: "new", result }
       : await settle({ stack, deployment, signal, edits }, { ...run, result });
-  const waitsNext = deployment.waitsNext && !signal.aborted;
+  const waitsNext = deployment.waitsNext && isStillPinned && !signal.aborted;
   const shown = { ...withLatestPin(deployment, ending, stack), waitsNext };
   process.stdout.write(`\n${renderEnding(shown, ending, tableWidth(), macs)}`);
 
@@ -109,7 +111,7 @@ async function pinAndRun(
     waited?.stop?.kind === "late" ||
     macs.some(({ outcome }) => outcome === "failed");
   const isShipped = ending.pin === "new" && hasArrived(commit, result);
-  const hosts = result?.isRolledBack ? [] : busyCanaries(result?.commits);
+  const hosts = result?.isRolledBack || !isStillPinned ? [] : busyCanaries(result?.commits);
   const stillBusy = hosts.length > 0 ? { commit, hosts, pinned: shown.pinned } : undefined;
   const leftBehind = isShipped && result ? describeLeftBehind(result) : undefined;
   if (leftBehind) tell(`fleet: ${leftBehind}`);
@@ -128,15 +130,20 @@ function overtaken(deployment: Deployment, why: string): Deployed {
 
 /** Adds what the stack's file pins in the end, because a rollback or an editor may have changed it during the run. */
 function withLatestPin(deployment: Deployment, ending: Ending, stack: string): Deployment {
+  const commit = latestPin(stack);
+  if (commit === undefined) return deployment;
+  if (ending.pin === "old") return { ...deployment, pinned: commit };
+  return commit === deployment.target.commit
+    ? deployment
+    : { ...deployment, pinnedMeanwhile: commit };
+}
+
+/** Returns undefined for a file that is half edited, which must not hide the run's result. */
+function latestPin(stack: string): string | undefined {
   try {
-    const { commit } = readPin(stack);
-    if (ending.pin === "old") return { ...deployment, pinned: commit };
-    return commit === deployment.target.commit
-      ? deployment
-      : { ...deployment, pinnedMeanwhile: commit };
+    return readPin(stack).commit;
   } catch (error) {
-    // A file that is half edited must not hide the run's result.
-    if (error instanceof UsageError) return deployment;
+    if (error instanceof UsageError) return undefined;
     throw error;
   }
 }
