@@ -50,7 +50,7 @@ export function stateOf(one: Reached, fleet: FleetPlan, plan: RollbackPlan): Hos
     isStillPending(pendingSwitch) &&
     (awaitsRun(pendingSwitch) ? !staysDrained : !awaitsTarget);
   const hasSecrets = !!facts.release.awaitedSecrets && !pendingSwitch?.isRollback;
-  const keepsSecrets = losesSwitch && hasSecrets && step.kind === "stay" && !staysDrained;
+  const keepsSecrets = losesSwitch && hasSecrets && step.kind !== "return" && !staysDrained;
   return {
     host,
     facts,

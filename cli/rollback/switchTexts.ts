@@ -9,6 +9,7 @@ import { nameOf, type RollbackPlan, type RollbackStep } from "../shared/restarts
 import { type HostState } from "./hostStates";
 
 export const DRAINED = `for at most ${PENDING_HOURS} hours`;
+const GETS_SECRETS = `claims nothing new, and restarts with the new secrets after its job, ${DRAINED}`;
 
 /** Returns the plan's row for a host, or undefined if the restarts have its row. */
 export function rowOf(state: HostState, plan: RollbackPlan): HostResult | undefined {
@@ -30,13 +31,14 @@ export function rowOf(state: HostState, plan: RollbackPlan): HostResult | undefi
 
 /** Says why a host needs a run, and what it does until then. */
 export function describeRun(
-  { host: { name }, staysDrained }: HostState,
+  { host: { name }, staysDrained, keepsSecrets }: HostState,
   { rollback, deploys }: RollbackPlan,
 ): string {
   const to = rollback?.to ?? { id: "", commit: null };
   const lacks = deploys.on(name).isSameCode(deploys.releaseOn(name).commit, to.commit)
     ? "it lacks the earlier settings"
     : `it has no release of ${nameOf(to)} to return to`;
+  if (keepsSecrets) return `${lacks}, and needs a run; it ${GETS_SECRETS}`;
   const meanwhile = staysDrained ? `claims nothing new, ${DRAINED}` : "works on";
   return `${lacks}, and needs a run; until then it ${meanwhile}`;
 }
@@ -49,7 +51,7 @@ export function switchOf({ facts: { pendingSwitch, release } }: Reached): string
 
 /** Says that a worker keeps its release, and still gets the secrets that it waits for. */
 export function describeKept(state: HostState, verb: "only cancels" | "has cancelled"): string {
-  const kept = `it claims nothing new, and restarts with the new secrets after its job, ${DRAINED}`;
+  const kept = `it ${GETS_SECRETS}`;
   return state.facts.pendingSwitch?.keepsRelease ? kept : `${verb} ${switchOf(state)}; ${kept}`;
 }
 

@@ -372,8 +372,11 @@ export class SimulatedHost {
     const isReplaced = (path: string) => files.some((file) => file.path === path);
     const inUse = this.secrets.filter(({ path }) => !isReplaced(path) && this.needs(path));
     this.secrets = [...inUse, ...files];
+    const isSame =
+      files.length === this.wantedSecrets.length &&
+      this.wantedSecrets.every(({ path }) => isReplaced(path));
+    if (!isSame) this.releases.awaitedSecrets = null;
     this.wantedSecrets = files;
-    this.releases.awaitedSecrets = null;
     return { ok: true, steps: ["secrets"] };
   }
 

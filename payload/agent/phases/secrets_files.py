@@ -28,8 +28,9 @@ def drop(run, wanted):
     kept = wanted | set(release.tokens_in_use())
     for path in sorted(set(state.load()["secrets"]) - kept):
         run.step(path + " removal", remove, path)
-    # The run says at its end which of these files the daemon waits for.
-    state.update(wantedSecrets=sorted(wanted), awaitedSecrets=None)
+    # The run says at its end which of these files the daemon waits for. A rollback may come before that.
+    if state.load().get("wantedSecrets") != sorted(wanted):
+        state.update(wantedSecrets=sorted(wanted), awaitedSecrets=None)
 
 
 def write(one):

@@ -77,6 +77,11 @@ class AwaitedSecrets(Armed):
         secrets_files.drop(Run("secrets", "w1"), {*OLD, *NEW})
         self.assertIsNone(awaited_secrets.load())
 
+    def test_they_stay_when_the_same_files_come_again(self):
+        state.update(wantedSecrets=sorted({*OLD, *NEW}))
+        secrets_files.drop(Run("secrets", "w1"), {*OLD, *NEW})
+        self.assertEqual(awaited_secrets.load(), NEW)
+
     def test_a_voter_keeps_each_part_of_the_fleets_record(self):
         fleet_record.keep({"revoked": [], "secrets": {"serial": 1}})
         fleet_record.keep({"secrets": {"serial": 2}})

@@ -39,8 +39,9 @@ export function awaitedSecrets({ tasks, results }: RunEnd): Map<Task, Release["s
     if (!hasFiles || task.prepare.decision.kind === "waiting") return [];
     // Without forwarders, a daemon that took the token alone would lose the others.
     const awaited = lacksSecrets(task) && areSound && !together ? wanted : null;
-    // New files make the host forget what it has waited for.
-    const known = result.secrets.kind === "verdict" ? null : (facts.release.awaitedSecrets ?? null);
+    // Other files make the host forget what it has waited for.
+    const mayHaveForgotten = awaited !== null && result.secrets.kind === "verdict";
+    const known = mayHaveForgotten ? null : (facts.release.awaitedSecrets ?? null);
     return isDeepStrictEqual(known, awaited && pathsOf(awaited)) ? [] : [[task, awaited] as const];
   });
   return new Map(told);

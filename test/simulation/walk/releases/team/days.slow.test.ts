@@ -103,6 +103,18 @@ it.each([
     "a deploy that goes on to wait for a canary prints no command for that",
     "w1 finishes; deploy good; w1 never starts; w3 finishes; up on w2; roll back; w3 rests; up; w3 loses SSH; roll back; w2 finishes; deploy idle",
   ],
+  [
+    "a deploy makes no second attempt after a rollback has moved its pin",
+    "rent w4; deploy good and a colleague rolls back during the third switch; w4 never starts; deploy good and roll back after the soak",
+  ],
+  [
+    "a trainer that needs a run after a rollback still gets the new token",
+    "w1 rests; replace the token and deploy good; deploy good; roll back and stop; up in the second checkout",
+  ],
+  [
+    "a rollback during a run keeps the token that a trainer waited for before that run",
+    "w3 loses SSH; w3 answers again; w3 rests; the queue fills; replace the token and deploy good; roll back and stop; deploy idle and roll back after the second switch; w3 finishes",
+  ],
 ])("%s", async (_, sequence) => void (await expectSoundSequence(sequence)));
 
 it("names the wait for a canary although all workers keep an earlier switch", async () => {
