@@ -119,7 +119,10 @@ onLab("a new rental in a fleet of the team's own devices", () => {
     const up = steps.pop() ?? "";
     for (const line of steps) await run(line);
     const { stdout, stderr } = await reader.run(up);
-    expect(flat(stdout + stderr)).toContain("would cut off the old daemon of h2.");
+    // If no probe has seen the ID of h4's old daemon, that ID is named too, until its peers forget it.
+    expect(flat(stdout + stderr)).toMatch(
+      /would cut off the old daemons? of h2(, h4\.internal)?\. /,
+    );
     expect(await laptopState()).toBe(before);
     expect(await soon(() => hears(LEADER, LAPTOP))).toBe(true);
 
