@@ -195,7 +195,7 @@ onLab("a Mac that leads", () => {
     const ship = (id: string) =>
       fleet.configure("p2p:source", { repository: REPOSITORY, commit: id });
     // After each restart of its daemon, its peers need a moment to hear from it.
-    const isHeard = async () => /heard by .* disk \d+ % full/.test(await run("status"));
+    const isHeard = async () => /in the mesh: heard by /.test(await run(`why ${MAC}`));
     expect(await until(isHeard, 120_000, 3000)).toBe(true);
     ship(commit("Third"));
     expect(await up()).toMatch(/Fleet: yellow.*Next: .*npx fleet install h1/);
