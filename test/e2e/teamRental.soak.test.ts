@@ -119,10 +119,7 @@ onLab("a new rental in a fleet of the team's own devices", () => {
     const up = steps.pop() ?? "";
     for (const line of steps) await run(line);
     const { stdout, stderr } = await reader.run(up);
-    // If no probe has seen the ID of h4's old daemon, that ID is named too, until its peers forget it.
-    expect(flat(stdout + stderr)).toMatch(
-      /would cut off the old daemons? of h2(, h4\.internal)?\. /,
-    );
+    expect(flat(stdout + stderr)).toContain("would cut off the old daemon of h2.");
     expect(await laptopState()).toBe(before);
     expect(await soon(() => hears(LEADER, LAPTOP))).toBe(true);
 
