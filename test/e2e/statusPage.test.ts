@@ -58,7 +58,8 @@ withSharedLab("the status page", { hosts: HOSTS, voters: [FULL], paths: true }, 
 
   itUnless(!CHROMIUM && "there is no Chromium")("names each cause with its step", async () => {
     const file = join(fleet().invocation([]).cwd ?? "", "page.html");
-    const shows = async () => /CRASHED/.test(await run("status", "--html", file));
+    // The fault kills the daemon, so the cause is SIGKILL until its next start has failed.
+    const shows = async () => /No module named/.test(await run("status", "--html", file));
     expect(await until(shows, 120_000, 1000)).toBe(true);
     const [page] = measurePage<Reading>(readFileSync(file, "utf8"), "light", [1280], READ);
     const matching = (pattern: RegExp) => expect.stringMatching(pattern) as string;
