@@ -36,7 +36,7 @@ onLab("commands as steps", () => {
     it("rolls a bad commit back, and shows the failure in the canary's row", async () => {
       const before = await versions();
       lab.select("broken");
-      const result = await lab.up();
+      const result = await lab.up("--details");
       expect(result).toEqual(
         ended(1, /Command \(c\d-activate\):\n\s+error: activate: .*cannot start/s),
       );
@@ -51,7 +51,7 @@ onLab("commands as steps", () => {
       fleet.configure("p2p:policy", { workers: { maxFailed: 1 } });
       lab.select(runner);
       await lab.slowDown(CANARY);
-      const [result] = await Promise.all([lab.up(), lab.sh(CANARY, CUT)]);
+      const [result] = await Promise.all([lab.up("--details"), lab.sh(CANARY, CUT)]);
       fleet.configure("p2p:policy", undefined);
       expect(result).toEqual(
         ended(runner === "plugin" ? 1 : 0, /Command \(c1-activate\):\n\s+error: /),
@@ -98,7 +98,7 @@ exec ${await ensurePulumi(silent)} "$@"
       "Interrupted while these hosts were still finishing, which they do by themselves: c1 (activate).\n";
     const next = "Next:\n  1. To do the rest:\n       npx fleet up --stack lab\n";
     expect(code).not.toBe(0);
-    expect(said).toContain(`warning: ${words}`);
+    expect(said.split(words)).toHaveLength(2);
     expect(said.slice(-(words + next).length)).toBe(words + next);
     expect(await lab.up()).toEqual(ended(0, "Fleet: green"));
   });
