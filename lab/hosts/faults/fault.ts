@@ -36,7 +36,10 @@ export async function onHost(
 /**
  * Shell function `owner PORT`: process ID of the listener on a TCP port, empty if there is none. Takes the lowest ID,
  * because a child shares the socket until it executes another program. Ignores a path forwarder, which listens on the
- * same port at its peers' loopback addresses. The lab's Mac keeps Linux's programs in /private/linux.
+ * same port at its peers' loopback addresses. The lab's Mac keeps Linux's programs and /proc under /private.
  */
-export const PORT_OWNER = `owner() { PATH="$PATH:/private/linux" ss -Hltnp "sport = :$1 and ( src 127.0.0.1 or not src 127.0.0.0/8 )" | grep -o 'pid=[0-9]*' | cut -d= -f2 | sort -n | head -n 1; }
+export const PORT_OWNER = `owner() (
+  [ -d /proc ] || export PATH="$PATH:/private/linux" PROC_ROOT=/private/proc
+  ss -Hltnp "sport = :$1 and ( src 127.0.0.1 or not src 127.0.0.0/8 )" | grep -o 'pid=[0-9]*' | cut -d= -f2 | sort -n | head -n 1
+)
 `;
