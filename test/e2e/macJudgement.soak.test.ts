@@ -20,9 +20,7 @@ interface Verdict {
   readonly step?: "looks" | "changes" | "logs in";
 }
 
-type Entry =
-  | (Verdict & { readonly onMac?: { readonly why: string; readonly verdict?: Verdict } })
-  | { readonly notCompared: string };
+type Entry = (Verdict & { readonly notOnMac?: string }) | { readonly notCompared: string };
 
 const NO_SYMPTOM: Verdict = { state: "HEALTHY" };
 const GONE: Verdict = { state: "UNREACHABLE", problem: /UNREACHABLE/, step: "logs in" };
@@ -37,16 +35,12 @@ const TABLE: Readonly<Record<FaultName, Entry>> = {
   "unit-edited": {
     state: "HEALTHY",
     step: "changes",
-    onMac: { why: "The fault edits a unit or a supervisord program, and a Mac has neither." },
+    notOnMac: "The fault edits a unit or a supervisord program, and a Mac has neither.",
   },
   "port-taken": {
     state: "BLOCKED",
     problem: /another program on the daemon's port/,
     step: "changes",
-    onMac: {
-      why: "The other program is root's, and only root sees its socket. The daemon's error names the cause.",
-      verdict: { state: "CRASHED", problem: /address already in use/i, step: "looks" },
-    },
   },
   "disk-full": { state: "HEALTHY", problem: /the disk at \/ is full/, step: "looks" },
   "stalled-sshd": { ...GONE, problem: /never speaks SSH/ },
@@ -110,9 +104,8 @@ for (const isMac of [false, true])
       });
 
       const rows = Object.entries(TABLE).flatMap(([name, entry]) => {
-        if ("notCompared" in entry) return [];
-        const expected = isMac && entry.onMac ? entry.onMac.verdict : entry;
-        return expected ? [[requireFault(name), expected] as const] : [];
+        if ("notCompared" in entry || (isMac && entry.notOnMac)) return [];
+        return [[requireFault(name), entry] as const];
       });
 
       it.each(rows)("%s", async (fault, expected) => {

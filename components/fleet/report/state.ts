@@ -72,7 +72,7 @@ function daemonState(
   const reason = probe.class === "degraded" ? probe.reason : "";
   if (!facts) return { state: "DEGRADED", detail: reason };
   const { service, lastError } = facts;
-  // Without root, Linux hides whose process holds the port. A Mac lists only those that it can name.
+  // Without root, Linux hides whose process holds the port. On a Mac, the probe never lists the daemon as a stranger.
   const isOwnerKnown = facts.elevated || facts.init === "launchd";
   const foreign = isOwnerKnown ? facts.port.find((owner) => !owner.ours) : undefined;
   const isOld = facts.oldDaemon && facts.health?.status === 200;

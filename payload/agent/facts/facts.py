@@ -117,8 +117,12 @@ def service_of(facts: dict, request: dict):
         return None
 
 
-def port_holders(service, port: int, listeners: list) -> list:
-    return [{"pid": pid, "ours": bool(service.owns(pid) or inspection.is_support_process(pid)), "name": ports.name_of(pid)} for pid in ports.holders(port, listeners)]
+def port_holders(service, request: dict, listeners: list) -> list:
+    pids = ports.holders(request["port"], listeners)
+    # To another user, the daemon itself is not visible.
+    if request.get("user") == files.owner_name(os.geteuid()) and ports.has_unlisted_holder(request["address"], request["port"], listeners):
+        pids.append(None)
+    return [{"pid": pid, "ours": bool(service.owns(pid) or inspection.is_support_process(pid)), "name": ports.name_of(pid)} for pid in pids]
 
 
 def ask_daemon(facts: dict, request: dict) -> dict:
@@ -141,7 +145,7 @@ def daemon_only(facts: dict, request: dict) -> dict:
     service = service_of(facts, request)
     if service:
         guarded(facts, "service", service.fact)
-        guarded(facts, "port", lambda: port_holders(service, request["port"], ports.listeners()))
+        guarded(facts, "port", lambda: port_holders(service, request, ports.listeners()))
     if facts["port"]:
         ask_daemon(facts, request)
     return facts
@@ -201,7 +205,7 @@ def collect(request, modules, packed):
         guarded(facts, "service", service.fact)
         pid = (facts["service"] or {}).get("pid")
         guarded(facts, "release", lambda: dict(facts["release"], runs=release.runs(facts["release"]["current"], pid)))
-        guarded(facts, "port", lambda: port_holders(service, request["port"], listeners))
+        guarded(facts, "port", lambda: port_holders(service, request, listeners))
         if facts["service"]:
             guarded(facts, "service", lambda: dict(facts["service"], alterations=(handover.alterations(service, [one["pid"] for one in facts["port"]]) + facts["service"]["alterations"])[:8]))
         if facts["service"] and facts["elevated"]:

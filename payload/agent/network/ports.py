@@ -92,6 +92,21 @@ def holders(port, known=None):
     return sorted(pids) + [None] * bool(inodes - seen)
 
 
+def has_unlisted_holder(address: str, port: int, known: list) -> bool:
+    """Tells whether a program accepts connections that is not among `known`. Without root, a Mac lists only the user's own."""
+    def is_listed(found: list) -> bool:
+        return any(held == port and host in (address, "0.0.0.0") for host, held, _ in found)
+
+    if not IS_MAC or is_listed(known):
+        return False
+    try:
+        socket.create_connection((address, port), 1).close()
+    except OSError:
+        return False
+    # The daemon may have opened its port just now.
+    return not is_listed(listeners())
+
+
 def unit_of(pid):
     """The systemd unit a process belongs to, or None."""
     for line in (quiet_read("/proc/%d/cgroup" % pid) or b"").decode().splitlines():
