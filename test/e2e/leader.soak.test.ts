@@ -6,6 +6,7 @@ import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";
 import { onLab } from "../onLab";
+import { switchLeaderOff } from "./deadLeader";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 
@@ -103,8 +104,7 @@ onLab("the leader", () => {
   it("moves back while the old one is dead", async () => {
     expect((await look()).leaders).toEqual(["c2"]);
     const finish = await trainOnH2("c2", "square8");
-    await fleet.lab.break("c2", "off");
-    expect(await until(async () => (await look()).leaders.length === 0, 240_000, 2_000)).toBe(true);
+    await switchLeaderOff(fleet, "c2");
     await leader("h1", "--write");
     const { stdout, stderr } = await fleet.up();
     expect(oneLine(stdout + stderr)).toMatch(/Leader: (waiting for )?h1/);

@@ -2,6 +2,7 @@
 
 import { until } from "../../lab/fleet/until";
 import { onLab } from "../onLab";
+import { switchLeaderOff } from "./deadLeader";
 import { type LabFleet } from "./labFleet";
 import { helper, LOOP, ServicesLab } from "./servicesLab";
 
@@ -54,7 +55,7 @@ onLab("the team's services", () => {
   });
 
   it("stop on an old leader that returns, also after its next boot", async () => {
-    await fleet.lab.break("c2", "off");
+    await switchLeaderOff(fleet, "c2");
     await lab.command("leader", "h1", "--write");
     await fleet.up();
     const record = "/opt/ringrift-p2p/services/team-training-loop/state/record.json";

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../lab/fleet/until";
 import { onLab } from "../onLab";
+import { switchLeaderOff } from "./deadLeader";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 
@@ -58,7 +59,7 @@ onLab("the standby", () => {
   });
 
   it("says that the data stays behind on a dead leader", async () => {
-    await fleet.lab.break("c2", "off");
+    await switchLeaderOff(fleet, "c2");
     expect((await command("leader", "h1", "--write")).code).toBe(0);
     const { stdout, stderr } = await fleet.up();
     expect(oneLine(stdout + stderr)).toContain("h1 leads without the old leader's latest data");
