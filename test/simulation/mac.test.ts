@@ -3,7 +3,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { whyTakenBack, whyUnproven } from "../../cli/shared/mac/code";
 import { type NodeFolder, unpackFolder } from "../../components/features/selfManaged/packedFolder";
-import { describeWitnessedRefusals } from "../../components/fleet/work/activity";
+import { findRefusals } from "../../components/fleet/work/activity";
 import { type TimedScript } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { type Phase } from "../../components/host/remoteText";
@@ -137,6 +137,8 @@ it("names a watchdog of the team's loop, with the command that ends it", async (
 
 describe("a leader that cannot be inspected", () => {
   const refused = { failedInARow: 15, lastStatus: 403, lastAgeSeconds: 2, failingSeconds: 200 };
+  const workerWith = (answers: object) =>
+    ({ paths: { activity: { leaderAnswers: { ...NO_ANSWERS, ...answers } } } }) as Facts;
 
   it.each([
     ["refuses if its workers are refused, or busy", [refused, { lastAgeSeconds: 900 }], true],
@@ -144,11 +146,20 @@ describe("a leader that cannot be inspected", () => {
     ["works if it has served another worker", [refused, { servedAgeSeconds: 60 }], false],
     ["is not judged by old answers", [{ ...refused, lastAgeSeconds: 100 }], false],
   ])("%s", (_, workers, refuses) => {
-    const facts = workers.map((answers, index): [string, Facts] => [
-      `w${index}`,
-      { paths: { activity: { leaderAnswers: { ...NO_ANSWERS, ...answers } } } } as Facts,
+    const facts = workers.map((answers, index) => [`w${index}`, workerWith(answers)] as const);
+    expect(findRefusals("h1", new Map(facts)) !== undefined).toBe(refuses);
+  });
+
+  it.each([
+    ["refuses if a probe without root finds its daemon up", { uptimeSeconds: 900 }, true],
+    ["does not refuse while its daemon is down", null, false],
+    ["does not refuse because of the outage before its start", { uptimeSeconds: 20 }, false],
+  ])("%s", (_, health, refuses) => {
+    const facts = new Map([
+      ["h1", { elevated: false, health } as Facts],
+      ["w1", workerWith(refused)],
     ]);
-    expect(describeWitnessedRefusals("h1", new Map(facts)) !== undefined).toBe(refuses);
+    expect(findRefusals("h1", facts) !== undefined).toBe(refuses);
   });
 });
 

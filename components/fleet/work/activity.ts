@@ -44,19 +44,20 @@ export function hasGotJob(facts: Facts | undefined): boolean {
 export const keepsFailing = ({ failedInARow, lastAgeSeconds }: Answers): boolean =>
   failedInARow >= FAILURES_IN_A_ROW && isRecent(lastAgeSeconds);
 
+const hasHadTime = ({ health }: Facts): boolean => (health?.uptimeSeconds ?? 0) >= LEADER_SECONDS;
+
 /** Says that a leader refuses all claims, although it has had the time to take its role. */
 export function describeRefusals(facts: Facts | undefined): string | undefined {
   const claims = facts?.paths?.activity?.claims;
   // Hosts that its queue does not know are another condition, with another remedy.
   if (!claims || !keepsFailing(claims) || facts.refusedWork.length > 0) return undefined;
-  const seconds = Math.min(claims.failingSeconds ?? 0, facts.health?.uptimeSeconds ?? 0);
-  return seconds < LEADER_SECONDS
+  return (claims.failingSeconds ?? 0) < LEADER_SECONDS || !hasHadTime(facts)
     ? undefined
     : `the leader ${facts.node} refuses every claim for work (${describeAnswer(claims)})`;
 }
 
 /** Says the same of a leader that cannot be inspected, if every worker that asks it is refused. */
-export function describeWitnessedRefusals(
+function describeWitnessedRefusals(
   leader: string,
   facts: ReadonlyMap<string, Facts | undefined>,
 ): string | undefined {
@@ -104,6 +105,8 @@ export function findRefusals(
   facts: ReadonlyMap<string, Facts | undefined>,
 ): string | undefined {
   const own = facts.get(leader);
+  // The workers' claims also fail while the daemon is down, which is another problem with another remedy.
+  if (own && !hasHadTime(own)) return undefined;
   if (!own?.paths?.activity) return describeWitnessedRefusals(leader, facts);
   // A probe without root may see less, so the workers' reports still count.
   const witnessed = own.elevated === false && describeWitnessedRefusals(leader, facts);
