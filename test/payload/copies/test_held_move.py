@@ -74,6 +74,8 @@ class Held(InFleet):
         (self.h1.service / "data/.p2p-marker").unlink()
         self.assertIn("marker", copy_status.loss(str(self.h1.root)))
 
+    # A write on the forwarder's own thread could come while the test's folder is being removed.
+    @mock.patch("forwarder.disk_thread.submit", lambda work: work())
     def test_a_new_host_learns_who_leads_although_an_earlier_version_began_the_move(self):
         def forwarder(node, pid):
             node.save(node.host.leader()._replace(predecessor=None))
